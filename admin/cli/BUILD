@@ -32,7 +32,6 @@ cc_library(
         "//lib/base:log",
         "//lib/base:program",
         "//lib/base:system",
-        "//lib/base:wording",
         "//lib/wire:proto",
         "//ring/cluster",
         "//ring/cluster:map",

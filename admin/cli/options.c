@@ -12,7 +12,6 @@
 #include "lib/base/assert.h"
 #include "lib/base/number.h"
 #include "lib/base/program.h"
-#include "lib/base/wording.h"
 
 enum { HELP_INDENT = 23 }; /* Column where the help of an option begins. */
 enum { OPTIONS_MAX = 64 };
@@ -160,10 +159,7 @@ static bool ignores_yes(const struct admin_option *options, size_t option_count)
 static void help_print(const struct admin_usage *usage, const struct admin_option *options,
                        size_t option_count)
 {
-    /* Errors quote the synopsis, and --json has those. So it is written in the programs' words. */
-    char *synopsis = base_wording_for_operators(as_typed(usage->synopsis));
-    printf("Usage: %s\n\n%s\nOptions:\n", synopsis, usage->description);
-    free(synopsis);
+    printf("Usage: %s\n\n%s\nOptions:\n", as_typed(usage->synopsis), usage->description);
     for (size_t i = 0; i < option_count; i++) {
         struct admin_text name =
             admin_text("%s%s %s", strcmp(options[i].name, "--yes") == 0 ? "-y, " : "",

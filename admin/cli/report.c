@@ -11,7 +11,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/level_refusal.h"
 #include "lib/base/log_journal.h"
-#include "lib/base/wording.h"
 
 /* ---- Commands in texts ---- */
 
@@ -127,17 +126,7 @@ void admin_command_write(const char *command, size_t size, FILE *out)
     }
 }
 
-/* The caller frees the text. */
-static char *text_format(const char *format, va_list arguments)
-{
-    char *text;
-    int size = vasprintf(&text, format, arguments);
-    TORC_ASSERT(size >= 0);
-    return text;
-}
-
-/* Returns the text with complete commands. The caller frees it. */
-static char *text_complete(const char *plain)
+char *admin_shown(const char *plain)
 {
     char *complete;
     size_t size;
@@ -156,19 +145,15 @@ static char *text_complete(const char *plain)
     return complete;
 }
 
-/* Rewords the text before it completes the commands, so that the values of their options stay. */
-char *admin_shown(const char *text)
+/* Returns the text with complete commands. The caller frees it. */
+static char *text_format(const char *format, va_list arguments)
 {
-    char *worded = base_wording_for_operators(text), *complete = text_complete(worded);
-    free(worded);
+    char *plain;
+    int size = vasprintf(&plain, format, arguments);
+    TORC_ASSERT(size >= 0);
+    char *complete = admin_shown(plain);
+    free(plain);
     return complete;
-}
-
-static void text_show(FILE *out, const char *text, const char *after)
-{
-    char *shown = admin_shown(text);
-    fprintf(out, "%s%s", shown, after);
-    free(shown);
 }
 
 void admin_print(FILE *out, const char *format, ...)
@@ -177,7 +162,7 @@ void admin_print(FILE *out, const char *format, ...)
     va_start(arguments, format);
     char *text = text_format(format, arguments);
     va_end(arguments);
-    text_show(out, text, "");
+    fputs(text, out);
     free(text);
 }
 
@@ -188,12 +173,11 @@ static char said[ADMIN_SAID_SIZE];
 
 static void say(const char *format, va_list arguments)
 {
-    char *text = text_format(format, arguments), *complete = text_complete(text);
-    ADMIN_STORE(said, "%s", complete);
+    char *text = text_format(format, arguments);
+    ADMIN_STORE(said, "%s", text);
     fflush(stdout);
-    fprintf(stderr, "%s%s: ", base_log_journal_prefix(STDERR_FILENO, LOG_ERR), admin_program);
-    text_show(stderr, text, "\n");
-    free(complete);
+    fprintf(stderr, "%s%s: %s\n", base_log_journal_prefix(STDERR_FILENO, LOG_ERR), admin_program,
+            text);
     free(text);
 }
 

@@ -15,9 +15,6 @@
  * such a command must reach the same cluster. So admin_print, admin_fail and admin_refuse add the
  * --nodes and --dir of this command line to each command that lacks them. They also begin it as the
  * user types it, see admin_command_begin.
- *
- * These three functions print in the operator's words (lib/base/wording.h). So use them for each text
- * that comes from a node, or that --json has too.
  */
 
 /* Stores one of these options. Borrows the texts. */
@@ -58,7 +55,7 @@ int admin_level_require(uint32_t level, uint32_t needed, const char *purpose);
 
 enum { ADMIN_SAID_SIZE = 4096 };
 /* Returns the TEXT of the last call of either function, cut if it was too long, or "" before the
- * first call. The text is for --json, so it is not reworded. */
+ * first call. */
 const char *admin_said(void);
 
 /* Return the times of CLOCK_MONOTONIC and of CLOCK_REALTIME. */

@@ -19,7 +19,7 @@
 
 struct admin_table {
     size_t row_count;
-    /* Set this if cells have messages, which need admin_print. Keys and paths must not go through that. */
+    /* Set this if cells have messages, whose commands admin_print completes. Keys and paths must not go through that. */
     bool has_messages;
     struct base_builder
         lines; /* The headings, then the rows. A zero ends each line but the last. */

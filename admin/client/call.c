@@ -19,8 +19,6 @@
 
 enum { CALL_ADDRESS_SIZE = 256 };
 
-#define ADMIN_UNRESOLVED "has a host name that does not resolve"
-
 struct admin_caller {
     struct wire_id cluster;
     const struct net_keys *keys; /* NULL: those of the process. */
@@ -245,8 +243,8 @@ const char *admin_caller_failure(const struct admin_caller *caller, enum torc_st
     static const char *const silences[] = {
         [NET_SILENCE_NODE] = "does not answer",
         [NET_SILENCE_WRONG_NODE] = "does not answer, but another node does at its address",
-        [NET_SILENCE_UNRESOLVED] = ADMIN_UNRESOLVED,
-        [NET_SILENCE_NAME_SERVER] = ADMIN_UNRESOLVED " in time",
+        [NET_SILENCE_UNRESOLVED] = "has a host name that does not resolve",
+        [NET_SILENCE_NAME_SERVER] = "has a host name that does not resolve in time",
     };
     if (status == TORC_MALFORMED)
         return "gives an answer that cannot be read";
@@ -257,23 +255,25 @@ const char *admin_caller_failure(const struct admin_caller *caller, enum torc_st
                                           : silences[silence];
 }
 
-enum net_refusal admin_failure_refusal(const char *failure)
+enum admin_failure admin_caller_failure_kind(const struct admin_caller *caller,
+                                             enum torc_status status)
 {
-    int refusal = NET_REFUSAL_STRANGER;
-    while (refusal != NET_REFUSAL_NONE &&
-           strcmp(failure, net_refusal_text((enum net_refusal)refusal)) != 0)
-        refusal--;
-    return (enum net_refusal)refusal;
-}
-
-bool admin_failure_is_of_key(const char *failure)
-{
-    return admin_failure_refusal(failure) >= NET_REFUSAL_CLOSED;
-}
-
-bool admin_failure_is_of_name(const char *failure)
-{
-    return strncmp(failure, ADMIN_UNRESOLVED, strlen(ADMIN_UNRESOLVED)) == 0;
+    static const enum admin_failure refusals[] = {
+        [NET_REFUSAL_NONE] = ADMIN_FAILURE_SILENT,
+        [NET_REFUSAL_STALLED] = ADMIN_FAILURE_HANDSHAKE,
+        [NET_REFUSAL_HANGS_UP] = ADMIN_FAILURE_HANDSHAKE,
+        [NET_REFUSAL_CLOSED] = ADMIN_FAILURE_CLOSED,
+        [NET_REFUSAL_PLAIN_NODE] = ADMIN_FAILURE_KEYS,
+        [NET_REFUSAL_KEYED_NODE] = ADMIN_FAILURE_KEYS,
+        [NET_REFUSAL_STRANGER] = ADMIN_FAILURE_STRANGER,
+    };
+    if (status != TORC_TIMEOUT || caller->client == NULL)
+        return ADMIN_FAILURE_OTHER;
+    enum net_silence silence = net_client_silence(caller->client);
+    if (silence == NET_SILENCE_UNRESOLVED || silence == NET_SILENCE_NAME_SERVER)
+        return ADMIN_FAILURE_NAME;
+    return silence == NET_SILENCE_REFUSED ? refusals[net_client_refusal(caller->client)]
+                                          : ADMIN_FAILURE_SILENT;
 }
 
 /* ---- Many nodes at once ---- */
@@ -378,7 +378,7 @@ static enum torc_status leader_ask(uint32_t leader, const struct cluster_map *ma
     const size_t count = placement_nodes(map, nodes);
     /* They differ while a named node is asked. */
     uint32_t listed = nodes[0], next = admin_map_node(map, leader) != NULL ? leader : listed;
-    admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE, "the map has no placement group");
+    admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE, "the map has no shard 0");
     for (uint64_t now_ms = wait.began_ms; now_ms < wait.deadline_ms; now_ms = admin_now_ms()) {
         const struct cluster_map_node *node = count == 0 ? NULL : admin_map_node(map, next);
         if (node == NULL)
@@ -390,12 +390,11 @@ static enum torc_status leader_ask(uint32_t leader, const struct cluster_map *ma
             return answer.status;
         }
         *ret_repeated |= answer.status == TORC_TIMEOUT || answer.status == TORC_UNKNOWN;
-        admin_store(
-            ret_text, ADMIN_PLACE_TEXT_SIZE,
-            "no leader of the placement group (group 0, which keeps the cluster map) answered "
-            "within %u s (node %u at %s: %s); the "
-            "change may be made yet, and the same command again does no harm",
-            timeout_ms / 1000, node->id, node->address, answer.text);
+        admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                    "no leader of shard 0 (which keeps the cluster map) answered "
+                    "within %u s (node %u at %s: %s); the "
+                    "change may be made yet, and the same command again does no harm",
+                    timeout_ms / 1000, node->id, node->address, answer.text);
         bool follows = next == listed && answer.leader_node != next &&
                        admin_map_node(map, answer.leader_node) != NULL;
         next = admin_leader_next(nodes, count, listed, follows ? answer.leader_node : 0);

@@ -73,15 +73,29 @@ enum torc_status admin_caller_ask_diagnostics(struct admin_caller *caller, const
                                               bool wants_callers, unsigned timeout_ms,
                                               Torc__Wire__Diagnostics **ret_reply) TORC_MUST_CHECK;
 
-/* Says why the last question has failed with `status`, in words that follow "the node at ADDRESS", such as
- * "does not answer" (static memory). */
+/* The kinds of failures that commands tell apart. */
+enum admin_failure {
+    ADMIN_FAILURE_OTHER,  /* None of the following. */
+    ADMIN_FAILURE_SILENT, /* Nothing answers, or only another node. */
+    ADMIN_FAILURE_NAME,   /* The host name does not resolve. The node may be well. */
+    /* From here on, something listens at the address. */
+    ADMIN_FAILURE_HANDSHAKE, /* The handshake stalls, or the connection is closed before it. */
+    /* From here on, the node refuses the handshake. The text of the failure has the remedy. */
+    ADMIN_FAILURE_CLOSED,   /* It gives no reason. */
+    ADMIN_FAILURE_KEYS,     /* Only one side uses keys. */
+    ADMIN_FAILURE_STRANGER, /* It does not admit this key. */
+};
+
+static inline bool admin_failure_is_of_key(enum admin_failure failure)
+{
+    return failure >= ADMIN_FAILURE_CLOSED;
+}
+
+/* These say why the last question has failed with `status`. The words follow "the node at ADDRESS", such as
+ * "does not answer" (static memory). Code that branches must use the kind. */
 const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status);
-/* Returns the refusal that such a text names, if any. */
-enum net_refusal admin_failure_refusal(const char *failure);
-/* Whether such a text says that the node refuses the handshake. It has its remedy then. */
-bool admin_failure_is_of_key(const char *failure);
-/* Whether such a text says that a host name does not resolve. The node may be well then. */
-bool admin_failure_is_of_name(const char *failure);
+enum admin_failure admin_caller_failure_kind(const struct admin_caller *caller,
+                                             enum torc_status status);
 #define ADMIN_NAME_HELP "check the name, and the name server of this machine"
 
 /*

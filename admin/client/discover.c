@@ -60,10 +60,10 @@ int admin_discovery_add(struct admin_discovery *discovery, const char *text, siz
 
 /* ---- One node ---- */
 
-/* Returns NULL, and sets *ret_failure, if no status with a storage id has come. */
+/* Returns NULL if no status with a storage id has come, and then notes the failure in `failed`, unless that is NULL. */
 static Torc__Wire__StatusReply *ask_status(struct admin_caller *caller, const char *address,
                                            struct wire_envelope *ret_answer,
-                                           const char **ret_failure)
+                                           struct admin_found *failed)
 {
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     Torc__Wire__StatusReply *reply = NULL;
@@ -72,7 +72,10 @@ static Torc__Wire__StatusReply *ask_status(struct admin_caller *caller, const ch
     if (status == TORC_OK && reply->storage.len == WIRE_ID_SIZE)
         return reply;
     torc__wire__status_reply__free_unpacked(reply, NULL);
-    *ret_failure = admin_caller_failure(caller, status == TORC_OK ? TORC_MALFORMED : status);
+    if (failed != NULL) {
+        failed->failure = admin_caller_failure(caller, status == TORC_OK ? TORC_MALFORMED : status);
+        failed->failure_kind = admin_caller_failure_kind(caller, status);
+    }
     return NULL;
 }
 
@@ -100,8 +103,7 @@ static const char *describe(struct admin_caller *caller, struct admin_found *fou
         return NULL;
     /* A wrong address must not get into the map. */
     struct wire_envelope answer;
-    const char *failure;
-    Torc__Wire__StatusReply *there = ask_status(caller, address, &answer, &failure);
+    Torc__Wire__StatusReply *there = ask_status(caller, address, &answer, NULL /* failed */);
     bool is_there = has_storage(there, &node->storage);
     torc__wire__status_reply__free_unpacked(there, NULL);
     return is_there ? NULL : "does not answer at the address of its setting `advertise`";
@@ -138,10 +140,11 @@ static void ask_node(struct admin_caller *caller, size_t index, void *context)
     struct wire_envelope answer;
     if (found->reply != NULL)
         return;
-    found->reply = ask_status(caller, found->reached, &answer, &found->failure);
+    found->reply = ask_status(caller, found->reached, &answer, found);
     if (found->reply == NULL)
         return;
     found->cluster = answer.cluster;
+    found->failure_kind = ADMIN_FAILURE_OTHER;
     found->failure = is_other_node(discovery, found)
                          ? "does not answer, but another node does at its address"
                          : describe(caller, found);
@@ -166,9 +169,8 @@ int admin_refuse_clone(const char *address, const char *other, const struct wire
     bool both_answer = true, is_clone = false;
     for (int i = 0; i < CLONE_QUESTIONS && both_answer; i++) {
         struct wire_envelope answer;
-        const char *failure;
         Torc__Wire__StatusReply *reply =
-            ask_status(callers[i % 2], i % 2 == 0 ? address : other, &answer, &failure);
+            ask_status(callers[i % 2], i % 2 == 0 ? address : other, &answer, NULL /* failed */);
         both_answer = has_storage(reply, storage);
         if (both_answer) {
             is_clone |= answer.number <= number || reply->uptime_ms < uptime_ms;
@@ -241,7 +243,7 @@ static const struct admin_found *awaited(const struct admin_discovery *discovery
 {
     for (size_t i = 0; i < discovery->count; i++) {
         const struct admin_found *found = &discovery->found[i];
-        if (found->reply == NULL && !admin_failure_is_of_key(found->failure))
+        if (found->reply == NULL && !admin_failure_is_of_key(found->failure_kind))
             return found;
     }
     return NULL;
@@ -252,7 +254,8 @@ static bool awaits_name(const struct admin_discovery *discovery)
 {
     for (size_t i = 0; i < discovery->count; i++) {
         const struct admin_found *found = &discovery->found[i];
-        if (found->is_named && admin_name_may_cure(found->reached, found->failure))
+        if (found->is_named && found->failure != NULL &&
+            admin_name_may_cure(found->reached, found->failure_kind))
             return true;
     }
     return false;

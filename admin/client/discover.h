@@ -15,6 +15,7 @@ struct admin_found {
     bool is_named;                      /* Otherwise another node has listed its port. */
     Torc__Wire__StatusReply *reply;     /* NULL: it has not answered. */
     const char *failure; /* Why not, in words that follow "the node at ADDRESS" (static memory). */
+    enum admin_failure failure_kind;
     /* Only with a reply: */
     struct wire_id cluster;
     struct cluster_map_node node; /* With its own number or 0, and the address for the map. */

@@ -33,7 +33,7 @@ const char *admin_facts_obstacle(const struct admin_view *view,
                                  const struct cluster_map_replica *replica)
 {
     if (replica == NULL)
-        return "has no replica of the group";
+        return "has no replica of the shard";
     const Torc__Wire__StatusReply *node = admin_view_node(view, replica->node);
     const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
     if (node == NULL)

@@ -8,7 +8,7 @@ static bool awaits_name(const struct admin_status *status)
 {
     for (size_t i = 0; i < status->count && status->map == NULL; i++) {
         if (status->nodes[i].reply != NULL ||
-            admin_name_may_cure(status->nodes[i].address, status->nodes[i].reason))
+            admin_name_may_cure(status->nodes[i].address, status->nodes[i].failure))
             return true;
     }
     return false;

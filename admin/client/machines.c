@@ -12,11 +12,8 @@
 bool admin_machines_is_stray(const struct admin_status *status,
                              const struct admin_status_node *node)
 {
-    static const char silent[] = "does not answer";
     return status->map != NULL && node->reply == NULL && node->id == 0 && !node->younger &&
-           (strncmp(node->reason, silent, strlen(silent)) == 0 ||
-            admin_failure_is_of_name(node->reason) ||
-            admin_failure_refusal(node->reason) == NET_REFUSAL_CLOSED);
+           node->failure >= ADMIN_FAILURE_SILENT && node->failure <= ADMIN_FAILURE_CLOSED;
 }
 
 /* ---- Finding the machine of a process ---- */
@@ -68,7 +65,7 @@ static void node_add(struct search *search, size_t at)
         draft_named(search, host[0] != '\0' ? host : search->address_hosts[at], zone);
     struct admin_machine *machine = &search->of_node[at]->machine;
     machine->answers |=
-        node->reply != NULL || node->younger || admin_failure_is_of_key(node->reason);
+        node->reply != NULL || node->younger || admin_failure_is_of_key(node->failure);
     if (!is_first_entry(status, at))
         return;
     machine->zone = machine->nodes == 0 || strcmp(machine->zone, zone) == 0 ? zone : "";

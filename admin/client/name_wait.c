@@ -3,7 +3,6 @@
 #include <strings.h>
 
 #include "admin/cli/frame.h"
-#include "admin/client/call.h"
 #include "lib/net/address.h"
 
 enum { PAUSE_MS = 100, REMINDER_MS = 30000 };
@@ -30,7 +29,7 @@ bool admin_name_may_change(const char *address)
            read.kind == NET_HOST_NAME && strcasecmp(read.host, "localhost") != 0;
 }
 
-bool admin_name_may_cure(const char *address, const char *failure)
+bool admin_name_may_cure(const char *address, enum admin_failure failure)
 {
-    return failure != NULL && !admin_failure_is_of_key(failure) && admin_name_may_change(address);
+    return !admin_failure_is_of_key(failure) && admin_name_may_change(address);
 }

@@ -12,6 +12,7 @@
 #define TORC_ADMIN_CLIENT_NAME_WAIT_H
 
 #include "admin/cli/wait.h"
+#include "admin/client/call.h"
 
 /* A command that waits calls this with its timeout, before it asks any node. The timeout may be BASE_NEVER. */
 void admin_name_wait_allow(uint64_t timeout_ms);
@@ -20,7 +21,7 @@ struct admin_wait admin_name_wait_begin(void);
 
 /* Whether the address has a host name that may get another IP address. */
 bool admin_name_may_change(const char *address);
-/* Whether a later lookup may cure this failure (admin_caller_failure) at this address. NULL is no failure. */
-bool admin_name_may_cure(const char *address, const char *failure);
+/* Whether a later lookup may cure the failure of a node that has not answered at this address. */
+bool admin_name_may_cure(const char *address, enum admin_failure failure);
 
 #endif /* TORC_ADMIN_CLIENT_NAME_WAIT_H */

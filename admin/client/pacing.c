@@ -28,10 +28,12 @@ static json_t *item_json(const struct item *item)
     admin_text_add(&text, " is pacing %s, because ",
                    monitor_limit_is_loop(pace->limit) ? "clients" : "writes");
     if (item->idle_cpus > 0)
-        admin_text_add(&text, "its loop is saturated beside %u idle CPU%s (", item->idle_cpus,
+        admin_text_add(&text, "its loop is saturated beside %u idle CPU%s", item->idle_cpus,
                        item->idle_cpus == 1 ? "" : "s");
     else
-        admin_text_add(&text, "%s (", monitor_pace_why(pace, why));
+        admin_text_add(&text, "%s", monitor_pace_why(pace, why));
+    const struct admin_text summary = text;
+    admin_text_add(&text, " (");
     if (pace->bytes_per_s > 0)
         admin_text_add(&text, "%s/s, ", admin_bytes(pace->bytes_per_s).text);
     admin_text_add(&text, "for %s): %s", admin_duration(item->for_ms).text, item->remedy.text);
@@ -40,8 +42,8 @@ static json_t *item_json(const struct item *item)
                       admin_json_number(pace->follower != 0, pace->follower), "group",
                       admin_json_number(pace->group != 0, pace->group), "for_ms", item->for_ms,
                       "bytes_per_s", admin_json_number(pace->bytes_per_s > 0, pace->bytes_per_s),
-                      "idle_cpus", admin_json_number(item->idle_cpus > 0, item->idle_cpus), "text",
-                      text.text);
+                      "idle_cpus", admin_json_number(item->idle_cpus > 0, item->idle_cpus),
+                      "summary", summary.text, "text", text.text);
 }
 
 static json_t *node_json(const struct admin_status *status, const struct admin_status_node *node)

@@ -19,7 +19,7 @@ json_t *admin_pacing_json_of_group(const struct admin_status *status, uint32_t g
     "  pacing[]    processes that slow clients down, which leaves the health as it is: node or\n"  \
     "              router (its address), limit (disk, compactions, follower, rebuild, loop or\n"   \
     "              router_loop), follower (its node), group, for_ms, bytes_per_s, idle_cpus\n"     \
-    "              (beside a saturated loop), and text (with what would help). What does not\n"    \
-    "              apply is null\n"
+    "              (beside a saturated loop), summary, and text (also with figures and what\n"     \
+    "              would help). What does not apply is null\n"
 
 #endif /* TORC_ADMIN_CLIENT_PACING_H */

@@ -50,6 +50,7 @@ static void reply_ask(struct admin_caller *caller, struct admin_status_node *nod
         caller, node->address, id, &request, ADMIN_STATUS_TIMEOUT_MS, &answer, &node->reply);
     if (status != TORC_OK) {
         node->reason = admin_caller_failure(caller, status);
+        node->failure = admin_caller_failure_kind(caller, status);
         return;
     }
     *ret_cluster = answer.cluster;
@@ -87,7 +88,10 @@ void admin_status_gather(const struct admin_target *target, struct admin_status 
     for (size_t i = 0; i < target->count; i++) {
         ret_status->nodes[i].address = target->addresses[i];
         ret_status->nodes[i].id = target->ids[i];
-        ret_status->nodes[i].reason = target->is_skipped[i] ? "does not answer" : NULL;
+        if (target->is_skipped[i]) {
+            ret_status->nodes[i].reason = "does not answer";
+            ret_status->nodes[i].failure = ADMIN_FAILURE_SILENT;
+        }
     }
     ret_status->count = target->count;
     nodes_ask(ret_status, 0 /* first */, false /* by_id */);
@@ -314,8 +318,10 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
         const struct cluster_map_node *known = admin_map_node_at(ret_status->map, node->address);
         if (known != NULL)
             node->id = known->id;
-        if (known != NULL && known->lost)
+        if (known != NULL && known->lost) {
             node->reason = "was left out by a recovery";
+            node->failure = ADMIN_FAILURE_OTHER;
+        }
     }
 }
 
@@ -470,7 +476,7 @@ static void troubles_append(const struct admin_status *status, struct admin_text
         for (size_t j = 0; node->reply != NULL && j < node->reply->n_replicas; j++) {
             const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[j];
             if (replica->trouble[0] != '\0')
-                admin_text_add(buffer, "; node %u, group %u: %s", node->reply->node, replica->group,
+                admin_text_add(buffer, "; node %u, shard %u: %s", node->reply->node, replica->group,
                                replica->trouble);
         }
     }
@@ -482,7 +488,7 @@ struct admin_text admin_status_flaw(const struct admin_status *status, uint32_t 
          group = admin_status_group_after(status, group)) {
         if (admin_status_is_led(status, group))
             continue;
-        struct admin_text buffer = admin_text("group %u has no leader that serves", group);
+        struct admin_text buffer = admin_text("shard %u has no leader that serves", group);
         troubles_append(status, &buffer);
         return buffer;
     }

@@ -11,6 +11,7 @@
 
 #include "admin/cli/text.h"
 #include "admin/client/births.h"
+#include "admin/client/call.h"
 #include "admin/client/leader.h"
 #include "admin/client/target.h"
 #include "lib/wire/torc.pb-c.h"
@@ -27,6 +28,7 @@ struct admin_status_node {
     const char *address;            /* Borrowed from the target or map_addresses. */
     Torc__Wire__StatusReply *reply; /* NULL: it did not answer. */
     const char *reason;             /* Why it did not answer (static memory). */
+    enum admin_failure failure;     /* The kind of that reason. */
     uint32_t id;                    /* From the target or the map. 0: unknown. */
     uint32_t proxy;                 /* The node that has forwarded the answer, or 0. */
     struct admin_birth birth;       /* The birth of its cluster. */

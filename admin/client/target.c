@@ -120,7 +120,8 @@ struct found_map {           /* The answer of a node. */
     const char *address;
     uint64_t made_ms, birth;
     const char *failure; /* Why the node does not answer. NULL: it does. */
-    bool damaged;        /* The node sent a map that breaks a rule. */
+    enum admin_failure kind;
+    bool damaged; /* The node sent a map that breaks a rule. */
 };
 
 bool admin_address_is_lost(const char *address)
@@ -136,6 +137,7 @@ static struct found_map map_ask(struct admin_caller *caller, const char *address
         admin_caller_ask_map(caller, address, 0 /* known_version */, MAP_TIMEOUT_MS, &reply);
     if (status != TORC_OK) {
         found.failure = admin_caller_failure(caller, status);
+        found.kind = admin_caller_failure_kind(caller, status);
         return found;
     }
     found.made_ms = reply->made_ms;
@@ -210,7 +212,8 @@ static void maps_find(const struct admin_target *target, struct found_map *all)
         for (size_t i = 0; i < target->count; i++) {
             if (all[i].map != NULL)
                 return;
-            if (awaited == NULL && admin_name_may_cure(all[i].address, all[i].failure))
+            if (awaited == NULL && all[i].failure != NULL &&
+                admin_name_may_cure(all[i].address, all[i].kind))
                 awaited = &all[i];
         }
         if (awaited == NULL || admin_wait_is_over(&wait))
@@ -249,9 +252,9 @@ int admin_target_map(struct admin_target *target, struct cluster_map **ret_map)
                           "%s",
                           mapless, ADMIN_MAPLESS_HELP);
     for (size_t i = 0; newest == NULL && i < target->count; i++) {
-        if (admin_failure_refusal(all[i].failure) != NET_REFUSAL_NONE)
+        if (all[i].kind >= ADMIN_FAILURE_HANDSHAKE)
             return admin_fail("the node at %s %s", all[i].address, all[i].failure);
-        if (admin_failure_is_of_name(all[i].failure))
+        if (all[i].kind == ADMIN_FAILURE_NAME)
             return admin_fail(
                 "the node at %s %s, and no other node that was asked answers; " ADMIN_NAME_HELP,
                 all[i].address, all[i].failure);

@@ -47,7 +47,7 @@ static bool may_be_stalled(const struct admin_status *status)
         const struct admin_status_node *node = &status->nodes[i];
         if (node->reply != NULL
                 ? node->reply->initialised
-                : !admin_failure_is_of_key(node->reason) && !admin_failure_is_of_name(node->reason))
+                : !admin_failure_is_of_key(node->failure) && node->failure != ADMIN_FAILURE_NAME)
             return true;
     }
     return false;
@@ -213,7 +213,7 @@ const struct cluster_map_group *admin_view_named_group(const struct admin_view *
     const struct cluster_map_group *group =
         read_id(text, &id) ? cluster_map_find_group(&view->map, id) : NULL;
     if (group == NULL)
-        admin_refuse("the cluster has no group '%s'; `torc-admin replica list` shows their numbers",
+        admin_refuse("the cluster has no shard '%s'; `torc-admin replica list` shows their numbers",
                      text);
     return group;
 }

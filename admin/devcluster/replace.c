@@ -62,7 +62,7 @@ static int check_view(struct replacement *job, struct admin_view *view)
     }
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         if (!cluster_repair_has_majority(&view->map, view->liveness, &view->map.groups[g]))
-            return admin_fail("without %s, group %u has no majority; first start the nodes that "
+            return admin_fail("without %s, shard %u has no majority; first start the nodes that "
                               "`torc-admin dev ps` shows as down",
                               job->name, view->map.groups[g].id);
     }

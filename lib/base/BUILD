@@ -79,7 +79,6 @@ cc_library(
         "slice.h",
         "status.h",
         "status_list.h",
-        "troubles.h",
         "type.h",
         "units.h",
         "version.h",
@@ -223,15 +222,6 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [":log"],
-)
-
-# The words that operators read.
-cc_library(
-    name = "wording",
-    srcs = ["wording.c"],
-    hdrs = ["wording.h"],
-    visibility = [":shells"],
-    deps = [":base"],
 )
 
 # The options that all programs have in common.

@@ -9,11 +9,10 @@
     "start a newly formatted node, and run `torc-admin replace NODE --with MACHINE` (see "         \
     "docs/run/repair.md)"
 
-/* Ends a message about one replica that is lost for good. */
+/* Ends a message about one replica that is lost for good. It is a format for the numbers of its shard and node. */
 #define BASE_ADVICE_REPLICA                                                                        \
-    "`torc-admin replica replace GROUP NODE` gives it a replacement now, or its node does within " \
-    "15 seconds unless replace_after is 0 "                                                        \
-    "(see docs/run/repair.md)"
+    "`torc-admin replica replace %u %u` gives it a replacement now, or its node does within "      \
+    "15 seconds unless replace_after is 0 (see docs/run/repair.md)"
 
 /* Ends a message about a node that cannot listen on its address. */
 #define BASE_ADVICE_LISTEN                                                                         \

@@ -19,7 +19,7 @@
     X(TORC_TOO_LARGE, "larger than a limit allows")                                                \
     X(TORC_NOT_FOUND, "not found")                                                                 \
     X(TORC_EXISTS, "exists already")                                                               \
-    X(TORC_NOT_LEADER, "this replica does not lead its group")                                     \
+    X(TORC_NOT_LEADER, "this replica does not lead its shard")                                     \
     X(TORC_STALE, "from an older ballot, epoch or incarnation; ignored")                           \
     X(TORC_BUSY, "overloaded; nothing was done")                                                   \
     X(TORC_TIMEOUT, "deadline passed")                                                             \

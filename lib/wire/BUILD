@@ -197,6 +197,14 @@ cc_library(
     ],
 )
 
+# The codes for what keeps a node or a replica from working.
+cc_library(
+    name = "troubles",
+    hdrs = ["troubles.h"],
+    textual_hdrs = ["troubles.def"],
+    visibility = [":users"],
+)
+
 # The counters that have fields in the messages of STATUS.
 cc_library(
     name = "status_counters",

@@ -19,7 +19,7 @@
 static const char level_text[] = "the cluster's feature level is too low for this change; "
                                  "`torc-admin upgrade` raises it when all nodes run a new version";
 
-static const char full_text[] = "the map has no room for more groups";
+static const char full_text[] = "the map has no room for more shards";
 
 /* ---- Replicas ---- */
 
@@ -91,7 +91,7 @@ static enum torc_status begin_closing(struct cluster_map *map, const char **ret_
         if (cluster_map_find_group(map, id) != NULL)
             continue;
         if (count == CLUSTER_UNASKED_MAX) {
-            *ret_text = "more than 4096 groups were removed below this feature level: the map "
+            *ret_text = "more than 4096 shards were removed below this feature level: the map "
                         "cannot list them";
             return TORC_FULL;
         }
@@ -133,7 +133,7 @@ static enum torc_status check_nodes(const struct cluster_map *map,
                                     const Torc__Wire__AddGroup *change, const char **ret_text)
 {
     if (change->n_nodes == 0 || change->n_nodes > CLUSTER_NEW_REPLICAS_MAX) {
-        *ret_text = "a group has 1 to 7 replicas";
+        *ret_text = "a shard has 1 to 7 replicas";
         return TORC_INVALID;
     }
     for (size_t i = 0; i < change->n_nodes; i++) {
@@ -147,7 +147,7 @@ static enum torc_status check_nodes(const struct cluster_map *map,
         }
         for (size_t j = 0; j < i; j++) {
             if (change->nodes[j] == change->nodes[i]) {
-                *ret_text = "the replicas of a group lie on distinct nodes";
+                *ret_text = "the replicas of a shard lie on distinct nodes";
                 return TORC_INVALID;
             }
         }
@@ -159,11 +159,11 @@ static enum torc_status check_new_id(const struct cluster_map *map, uint32_t id,
                                      const char **ret_text)
 {
     if (id < map->next_group) {
-        *ret_text = "the group's id was given out before";
+        *ret_text = "the shard's id was given out before";
         return TORC_EXISTS;
     }
     if (id > map->next_group) {
-        *ret_text = "the group's id is not the next one of the map";
+        *ret_text = "the shard's id is not the next one of the map";
         return TORC_STALE;
     }
     if (map->group_count == CLUSTER_GROUPS_MAX || id == UINT32_MAX) {
@@ -179,7 +179,7 @@ static enum torc_status check_consensus(const struct cluster_map *map, uint32_t 
     uint32_t level = cluster_protocols_level(consensus, map->commit);
     if (level == 0) {
         *ret_text =
-            "torc " TORC_VERSION " knows only Multi-Paxos (1) and Raft (2) as a group's consensus";
+            "torc " TORC_VERSION " knows only Multi-Paxos (1) and Raft (2) as a shard's consensus";
         return TORC_INVALID;
     }
     if (level > map->feature_level) {
@@ -220,11 +220,11 @@ static enum torc_status check_unneeded(const struct cluster_map *map, uint32_t g
 {
     for (size_t vnode = 0; vnode < (size_t)1 << map->vnode_bits; vnode++) {
         if (map->owners[vnode] == group) {
-            *ret_text = "the group still owns vnodes";
+            *ret_text = "the shard still owns vnodes";
             return TORC_CONDITION;
         }
         if (map->targets[vnode] == group) {
-            *ret_text = "vnodes are to move to the group";
+            *ret_text = "vnodes are to move to the shard";
             return TORC_CONDITION;
         }
     }
@@ -237,11 +237,11 @@ static enum torc_status remove_group(struct cluster_map *map, const Torc__Wire__
                                      const char **ret_text)
 {
     if (change->id == CLUSTER_PLACEMENT_GROUP) {
-        *ret_text = "group 0 holds the cluster map and is never removed";
+        *ret_text = "shard 0 holds the cluster map and is never removed";
         return TORC_INVALID;
     }
     if (change->id >= map->next_group) {
-        *ret_text = "there was never a group with this id";
+        *ret_text = "there was never a shard with this id";
         return TORC_NOT_FOUND;
     }
     const struct cluster_map_group *group = cluster_map_find_group(map, change->id);
@@ -265,7 +265,7 @@ static enum torc_status close_group(struct cluster_map *map, const Torc__Wire__C
     if (group == NULL)
         return TORC_OK; /* It was removed before. */
     if (!group->closing) {
-        *ret_text = "the removal of the group was not asked for";
+        *ret_text = "the removal of the shard was not asked for";
         return TORC_INVALID;
     }
     enum torc_status status = check_unneeded(map, change->id, ret_text);
@@ -290,7 +290,7 @@ static enum torc_status return_group(struct cluster_map *map, const Torc__Wire__
 {
     struct cluster_map_group group;
     if (change->group == NULL || !cluster_group_read(change->group, &group)) {
-        *ret_text = "the change does not say which group comes back";
+        *ret_text = "the change does not say which shard comes back";
         return TORC_INVALID;
     }
     if (!is_unasked(map, group.id))
@@ -309,7 +309,7 @@ static enum torc_status return_group(struct cluster_map *map, const Torc__Wire__
     if (cluster_map_flaw(map) != NULL) {
         cluster_map_remove_group(map, group.id);
         cluster_map_set_unasked(map, unasked, unasked_count);
-        *ret_text = "the group that comes back does not fit into the map";
+        *ret_text = "the shard that comes back does not fit into the map";
         return TORC_INVALID;
     }
     map->version++;
@@ -327,11 +327,11 @@ static enum torc_status check_owner(const struct cluster_map *map, uint32_t vnod
         return TORC_INVALID;
     }
     if (group == CLUSTER_PLACEMENT_GROUP) {
-        *ret_text = "group 0 holds the cluster map and never owns vnodes";
+        *ret_text = "shard 0 holds the cluster map and never owns vnodes";
         return TORC_INVALID;
     }
     if (cluster_map_find_group(map, group) == NULL) {
-        *ret_text = "the map does not have one of the groups";
+        *ret_text = "the map does not have one of the shards";
         return TORC_NOT_FOUND;
     }
     return TORC_OK;
@@ -360,7 +360,7 @@ static enum torc_status set_targets(struct cluster_map *map, const Torc__Wire__S
         if (status != TORC_OK)
             return status;
         if (cluster_map_find_group(map, change->targets[i])->closing) {
-            *ret_text = "one of the groups is being removed";
+            *ret_text = "one of the shards is being removed";
             return TORC_CONDITION;
         }
     }
@@ -474,7 +474,7 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL &&
         place->raise_level->level > TORC_LEVEL_MAX)
         return "this feature level needs a newer version than torc " TORC_VERSION
-               ", which leads the placement group; replace the program on all nodes first";
+               ", which leads shard 0; replace the program on all nodes first";
     return NULL;
 }
 

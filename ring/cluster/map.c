@@ -237,23 +237,23 @@ static const char *node_flaw(const struct cluster_map *map)
 static const char *group_flaw(const struct cluster_map *map, const struct cluster_map_group *group)
 {
     if (group->replica_count == 0 || group->replica_count > CONSENSUS_MEMBERS_MAX)
-        return "a group has no replica, or too many";
+        return "a shard has no replica, or too many";
     bool voter = false;
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct cluster_map_replica *replica = &group->replicas[i];
         if (replica->id == 0 || replica->id >= map->next_replica)
             return "a replica id was never given out";
         if (i > 0 && replica->id <= group->replicas[i - 1].id)
-            return "a group's replicas are not in ascending order of distinct ids";
+            return "a shard's replicas are not in ascending order of distinct ids";
         if (cluster_map_find_node(map, replica->node) == NULL)
             return "a replica lies on a node that is not in the map";
         for (uint32_t j = 0; j < i; j++) {
             if (group->replicas[j].node == replica->node)
-                return "two replicas of a group lie on one node";
+                return "two replicas of a shard lie on one node";
         }
         voter = voter || replica->voter;
     }
-    return voter ? NULL : "a group has no voter";
+    return voter ? NULL : "a shard has no voter";
 }
 
 static bool is_greater(uint64_t a, uint64_t b)
@@ -295,7 +295,7 @@ static const char *ring_flaw(const struct cluster_map *map)
 {
     for (size_t vnode = 0; vnode < vnode_count(map); vnode++) {
         if (map->owners[vnode] == CLUSTER_PLACEMENT_GROUP)
-            return "the placement group owns a vnode";
+            return "shard 0 owns a vnode";
         if (cluster_map_find_group(map, map->owners[vnode]) == NULL)
             return "a vnode's owner is not in the map";
         if (map->epochs[vnode] == 0)
@@ -307,10 +307,10 @@ static const char *ring_flaw(const struct cluster_map *map)
 static const char *targets_flaw(const struct cluster_map *map)
 {
     if (map->groups[map->group_count - 1].id >= map->next_group)
-        return "a group id was never given out";
+        return "a shard id was never given out";
     for (size_t vnode = 0; vnode < vnode_count(map); vnode++) {
         if (map->targets[vnode] == CLUSTER_PLACEMENT_GROUP)
-            return "a vnode's target is the placement group";
+            return "a vnode's target is shard 0";
         if (cluster_map_find_group(map, map->targets[vnode]) == NULL)
             return "a vnode's target is not in the map";
         if (map->orders[vnode] % 2 != 0)
@@ -322,16 +322,16 @@ static const char *targets_flaw(const struct cluster_map *map)
 static const char *closing_flaw(const struct cluster_map *map)
 {
     if (map->groups[0].closing)
-        return "the placement group is being removed";
+        return "shard 0 is being removed";
     for (size_t vnode = 0; vnode < vnode_count(map); vnode++) {
         if (cluster_map_find_group(map, map->targets[vnode])->closing)
-            return "a vnode is to move to a group that is being removed";
+            return "a vnode is to move to a shard that is being removed";
     }
     for (uint32_t i = 0; i < map->unasked_count; i++) {
         uint32_t id = map->unasked[i];
         if (id <= (i == 0 ? 0 : map->unasked[i - 1]) || id >= map->next_group ||
             cluster_map_find_group(map, id) != NULL)
-            return CLUSTER_LEVEL_TEXT("the list of groups removed below feature level ", CLOSES,
+            return CLUSTER_LEVEL_TEXT("the list of shards removed below feature level ", CLOSES,
                                       " has an id that is out of order, unknown or in the map");
     }
     return NULL;
@@ -370,11 +370,11 @@ const char *cluster_map_route_flaw(const struct cluster_map *map)
         return "the limits allow keys of more than 65535 bytes, or requests that are smaller than "
                "a value";
     if (map->groups[0].id != CLUSTER_PLACEMENT_GROUP)
-        return "the placement group is missing";
+        return "shard 0 is missing";
     const char *flaw = node_flaw(map);
     for (uint32_t i = 0; i < map->group_count && flaw == NULL; i++) {
         if (i > 0 && map->groups[i].id <= map->groups[i - 1].id)
-            return "groups are not in ascending order of distinct ids";
+            return "shards are not in ascending order of distinct ids";
         flaw = group_flaw(map, &map->groups[i]);
     }
     return flaw == NULL ? ring_flaw(map) : flaw;
@@ -395,11 +395,11 @@ static const char *members_flaw(const struct cluster_map *map)
             staying += group->replicas[i].fate == CLUSTER_STAYS;
         }
         if (staying == 0)
-            return "no replica of a group stays";
+            return "no replica of a shard stays";
         if (group->order > 0 && (map->feature_level < CLUSTER_LEVEL_MEMBERS || map->version == 1))
-            return CLUSTER_LEVEL_TEXT(
-                "a group's members have changed, in a first map or below feature level ", MEMBERS,
-                "");
+            return CLUSTER_LEVEL_TEXT("a shard's members have changed, in an initial configuration "
+                                      "or below feature level ",
+                                      MEMBERS, "");
     }
     return NULL;
 }
@@ -419,7 +419,7 @@ static const char *protocols_flaw(const struct cluster_map *map)
     for (uint32_t i = 0; i < map->group_count; i++) {
         uint32_t level = cluster_protocols_level(map->groups[i].consensus, map->commit);
         if (level == 0)
-            return "a group's consensus or the cluster's commit protocol is unknown";
+            return "a shard's consensus or the cluster's commit protocol is unknown";
         if (level > TORC_LEVEL_MIN && level > map->feature_level)
             return CLUSTER_LEVEL_TEXT("Raft and three-phase commit need feature level ", PROTOCOLS,
                                       "");
@@ -460,8 +460,9 @@ static const char *recovery_flaw(const struct cluster_map *map)
     const struct cluster_map_recovery *recovery = &map->recovery;
     const struct cluster_map_report *report = &recovery->report;
     if (recovery->begun > 0 && (map->feature_level < CLUSTER_LEVEL_PLACES || map->version == 1))
-        return CLUSTER_LEVEL_TEXT("a recovery has begun, in a first map or below feature level ",
-                                  PLACES, "");
+        return CLUSTER_LEVEL_TEXT(
+            "a recovery has begun, in an initial configuration or below feature level ", PLACES,
+            "");
     if (recovery->begun > CLUSTER_RECOVERIES_MAX || recovery->ended > recovery->begun)
         return "the number of a recovery is too high";
     for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
@@ -485,7 +486,7 @@ static const char *balancing_flaw(const struct cluster_map *map)
     for (uint32_t g = 0; g < map->group_count; g++) {
         const struct cluster_map_group *group = &map->groups[g];
         if (group->has_weight && (g == 0 || group->weight > CLUSTER_WEIGHT_MAX))
-            return "group 0 has a weight, or a weight is above a million";
+            return "shard 0 has a weight, or a weight is above a million";
         is_used |= group->has_weight || group->wanted_leader != 0;
     }
     if (is_used && map->feature_level < CLUSTER_LEVEL_BALANCE)
@@ -523,11 +524,11 @@ const char *cluster_map_flaw(const struct cluster_map *map)
     if (map->keyspace_events != 0 && map->feature_level < CLUSTER_LEVEL_CACHES)
         return CLUSTER_LEVEL_TEXT("keyspace notifications are on below feature level ", CACHES, "");
     if (map->config.version > 0 && (map->feature_level < CLUSTER_LEVEL_CONFIG || map->version == 1))
-        return CLUSTER_LEVEL_TEXT("settings are stored, in a first map or below feature level ",
-                                  CONFIG, "");
+        return CLUSTER_LEVEL_TEXT(
+            "settings are stored, in an initial configuration or below feature level ", CONFIG, "");
     if (map->order.number > 0 && (map->feature_level < CLUSTER_LEVEL_ORDERS || map->version == 1))
-        return CLUSTER_LEVEL_TEXT("there is an order, in a first map or below feature level ",
-                                  ORDERS, "");
+        return CLUSTER_LEVEL_TEXT(
+            "there is an order, in an initial configuration or below feature level ", ORDERS, "");
     if (map->indexes.count > 0 && map->feature_level < CLUSTER_LEVEL_COSTS)
         return CLUSTER_LEVEL_TEXT("there is an index of names below feature level ", COSTS, "");
     flaw = protocols_flaw(map);

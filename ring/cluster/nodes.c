@@ -45,13 +45,13 @@ static const char *replace_obstacle(const struct cluster_map_group *group, uint3
     }
     /* Replicas that are built after the first order wait for a snapshot, so others must have begun. */
     if (group->order == 0 && used <= group->replica_count / 2)
-        return "the group has not begun yet: most of its replicas are still being built";
+        return "the shard has not begun yet: most of its replicas are still being built";
     if (there == &group->replicas[at])
-        return others == 0 ? "the group has no other replica from which to rebuild this one" : NULL;
+        return others == 0 ? "the shard has no other replica from which to rebuild this one" : NULL;
     if (there != NULL)
-        return there->fate == CLUSTER_LEAVES ? NULL : "the node has a replica of the group already";
+        return there->fate == CLUSTER_LEAVES ? NULL : "the node has a replica of the shard already";
     return group->replica_count == CLUSTER_REPLICAS_MAX
-               ? "the group has 9 replicas; wait until some have left"
+               ? "the shard has 9 replicas; wait until some have left"
                : NULL;
 }
 
@@ -190,7 +190,7 @@ static enum torc_status report_members(struct change *change, const Torc__Wire__
     for (size_t i = 0; i < list->n_groups; i++) {
         struct cluster_map_group report;
         if (!cluster_group_read(list->groups[i], &report))
-            return refuse(change, TORC_INVALID, "a group has too many members");
+            return refuse(change, TORC_INVALID, "a shard has too many members");
         const struct cluster_map_group *group = cluster_map_find_group(map, report.id);
         if (group != NULL && group->order > 0 && report.order <= group->order &&
             report.reported_slot >= group->reported_slot)

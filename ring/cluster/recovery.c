@@ -141,12 +141,12 @@ static const char *take_group(struct cluster_map *map, const struct cluster_map 
 {
     struct cluster_map_group log;
     if (!cluster_group_read(message, &log))
-        return "a group has too many members";
+        return "a shard has too many members";
     if (cluster_map_has_closed(before, log.id))
         return NULL;
     const struct cluster_map_group *known = cluster_map_find_group(map, log.id);
     if (known == NULL && map->group_count == CLUSTER_GROUPS_MAX)
-        return "the map has no room for more groups";
+        return "the map has no room for more shards";
     const struct cluster_map_group *model = known != NULL ? known : &before->groups[1];
     struct cluster_map_group group =
         known != NULL ? *known
@@ -223,7 +223,7 @@ enum torc_status cluster_recovery_begin(struct cluster_map *map, struct access_r
     if (change->n_survivors == 0 || change->n_survivors > CLUSTER_MAP_NODES_MAX ||
         change->n_groups > CLUSTER_GROUPS_MAX)
         return refuse(ret_text, TORC_INVALID,
-                      "a recovery has 1 to 256 survivors, and at most 4096 groups");
+                      "a recovery has 1 to 256 survivors, and at most 4096 shards");
     struct cluster_map copy;
     const char *flaw = NULL;
     cluster_map_init(&copy, map->allocator);

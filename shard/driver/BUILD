@@ -200,7 +200,6 @@ cc_library(
         "//lib/base:system",
         "//lib/base:uv",
         "//lib/base:whole_file",
-        "//lib/base:wording",
         "//lib/monitor/driver",
         "//lib/net",
         ":rebuild",
@@ -212,6 +211,7 @@ cc_library(
         "//lib/wire:body",
         "//lib/wire:envelope",
         "//lib/wire:proto",
+        "//lib/wire:troubles",
     ],
 )
 

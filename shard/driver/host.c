@@ -446,9 +446,10 @@ static void take_turn(struct host *host)
         return;
     }
     if (ready.renewal != NULL) {
-        base_log(BASE_LOG_WARN, "map_given_up",
-                 "node=%llu why=\"`torc-admin init` gives the cluster another first map\"",
-                 (unsigned long long)host->config->node);
+        base_log(
+            BASE_LOG_WARN, "map_given_up",
+            "node=%llu why=\"`torc-admin init` gives the cluster another initial configuration\"",
+            (unsigned long long)host->config->node);
         stop(host, shard_renewal_note(host->config, ready.renewal) ? HOST_EXIT_RENEWED
                                                                    : HOST_EXIT_REFUSED);
         return;

@@ -14,12 +14,11 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/notify.h"
-#include "lib/base/troubles.h"
 #include "lib/base/version.h"
 #include "lib/base/whole_file.h"
-#include "lib/base/wording.h"
 #include "lib/monitor/driver/endpoint.h"
 #include "lib/net/net.h"
+#include "lib/wire/troubles.h"
 #include "shard/driver/access_file.h"
 #include "shard/driver/answer.h"
 #include "shard/driver/caller.h"
@@ -98,6 +97,8 @@ static void answer_status(struct refusal *refusal, uint64_t route,
     reply.level = refusal->superblock->feature_level;
     reply.initialised = 1; /* The node has a map, but that is in the state, which is not opened. */
     reply.trouble = (char *)(uintptr_t)refusal->trouble;
+    reply.trouble_code =
+        refusal->renewal != NULL ? WIRE_TROUBLE_RETIRED : WIRE_TROUBLE_STATE_DAMAGED;
     answer(refusal, route, WIRE_TYPE_STATUS, &reply.base);
 }
 
@@ -369,9 +370,7 @@ static void serve(struct refusal *refusal)
         uv_timer_start(&refusal->look, on_look, REFUSAL_LOOK_MS, REFUSAL_LOOK_MS);
     signal_open(refusal, &refusal->terminate, SIGTERM);
     signal_open(refusal, &refusal->interrupt, SIGINT);
-    char *why = base_wording_for_operators(refusal->trouble);
-    shard_driver_refuse(refusal->config, why);
-    free(why);
+    shard_driver_refuse(refusal->config, refusal->trouble);
     base_log(BASE_LOG_INFO, "started", "node=%u incarnation=%u listen=%s state=refused",
              refusal->superblock->node, refusal->superblock->incarnation,
              net_address(refusal->net));
@@ -436,21 +435,18 @@ static void trouble_write(const struct shard_driver_config *config, bool is_reti
 {
     char note[STORE_DAMAGE_TEXT_SIZE] = "";
     if (is_retired) {
-        snprintf(trouble, REFUSAL_TROUBLE_SIZE,
-                 "it has given up its cluster's first map, which no client ever wrote to, for a "
-                 "`torc-admin init` that has not finished: run `init` again");
+        snprintf(trouble, REFUSAL_TROUBLE_SIZE, "%s", wire_trouble_text(WIRE_TROUBLE_RETIRED));
         return;
     }
     /* If the note was deleted just now, the text ends early. The next start opens the state. */
     (void)store_damage_read(config->dir, note);
     snprintf(trouble, REFUSAL_TROUBLE_SIZE,
-             BASE_TROUBLE_STATE_DAMAGED
-             ", so it does not vote, lead or answer; the others continue serving while they are a "
-             "majority; %sput back the file that is named here, then delete %s/" STORE_DAMAGE_FILE
+             "%s; %sput back the file that is named here, then delete %s/" STORE_DAMAGE_FILE
              " and start the node again (see docs/run/repair.md): %s",
+             wire_trouble_text(WIRE_TROUBLE_STATE_DAMAGED),
              rebuild == NULL ? ""
-                             : "it is rebuilt by itself once each of its groups has a majority "
-                               "without it; if a group has none, ",
+                             : "it is rebuilt by itself once each of its shards has a majority "
+                               "without it; if a shard has none, ",
              config->dir, note);
 }
 

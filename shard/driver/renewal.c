@@ -72,7 +72,7 @@ static bool open_and_reset(const struct shard_driver_config *config)
     if (status == TORC_OK)
         base_log(BASE_LOG_INFO, "reset",
                  "node=%" PRIu64 " why=\"`torc-admin init` gives the "
-                 "cluster another first map\"",
+                 "cluster another initial configuration\"",
                  config->node);
     return status == TORC_OK;
 }

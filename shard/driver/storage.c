@@ -205,22 +205,25 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
 
 static void visit_record(void *context, const struct store_record *record)
 {
-    shard_recovery_record(context, record);
+    const struct host_storage *storage = context;
+    shard_recovery_record(storage->recovery, record);
 }
 
 static void visit_damage(void *context, uint32_t group, uint64_t replica, uint64_t slot)
 {
+    const struct host_storage *storage = context;
     base_log(BASE_LOG_ERROR, "log_damaged",
              "group=%u replica=%" PRIu64 " slot=%" PRIu64
              " why=\"a record of this replica's log is damaged: the replica never votes again\" "
              "remedy=\"" BASE_ADVICE_REPLICA "\"",
-             group, replica, slot);
-    shard_recovery_damaged(context, group, replica, slot);
+             group, replica, slot, group, storage->superblock->node);
+    shard_recovery_damaged(storage->recovery, group, replica, slot);
 }
 
 static uint64_t visit_flushed(void *context, uint32_t group)
 {
-    return shard_recovery_flushed(context, group);
+    const struct host_storage *storage = context;
+    return shard_recovery_flushed(storage->recovery, group);
 }
 
 static void note_loadable(struct host_storage *storage)
@@ -270,7 +273,7 @@ static bool open_log(struct host_storage *storage, const struct shard_driver_con
                                    .slack_segments = STORAGE_SLACK_SEGMENTS,
                                    .piece_size = STORE_FILE_PIECE_SIZE};
     storage->recovery = shard_recovery_new(storage->kv, &storage->pool, base_allocator_system());
-    struct store_log_visitor visitor = {.context = storage->recovery,
+    struct store_log_visitor visitor = {.context = storage,
                                         .record = visit_record,
                                         .damaged = visit_damage,
                                         .flushed = visit_flushed};

@@ -254,11 +254,11 @@ const char *mover_source_obstacle(const struct move_mover *mover, const struct m
     bool waits = copy->scan != NULL && mover_stalls_include(mover, copy->to) &&
                  !snapshot_has_window(mover, copy);
     if ((mover_is_stalled(copy) || waits) && copy->obstacle == NULL)
-        return "the leader of the group that is to get it does not answer";
+        return "the leader of the shard that is to get it does not answer";
     if (copy->stage != MOVER_COPY || copy->is_locked)
         return copy->obstacle;
     if (copy->has_held_writes && !is_nearly_done(mover, copy))
-        return "clients write to it faster than it is copied, so its group slows writes down until "
+        return "clients write to it faster than it is copied, so its shard slows writes down until "
                "the copy has caught up";
     return copy->obstacle;
 }
@@ -509,13 +509,13 @@ static const char *obstacle_there(enum move_obstacle obstacle)
     case MOVE_OBSTACLE_NONE:
         break;
     case MOVE_OBSTACLE_DISK_FULL:
-        return "a disk of the group that is to get it is nearly full";
+        return "a disk of the shard that is to get it is nearly full";
     case MOVE_OBSTACLE_LEAVING:
-        return "the group that is to get it still deletes its rows of an earlier stay";
+        return "the shard that is to get it still deletes its rows of an earlier stay";
     case MOVE_OBSTACLE_BUSY:
-        return "the group that is to get it takes other vnodes first";
+        return "the shard that is to get it takes other vnodes first";
     case MOVE_OBSTACLE_CLOCK:
-        return "the clock of the group that is to get it is ahead, and would expire its keys early "
+        return "the clock of the shard that is to get it is ahead, and would expire its keys early "
                "(docs/run/repair.md#a-shard-that-is-ahead)";
     }
     return NULL;
@@ -589,10 +589,10 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
                      const struct move_turn *turn)
 {
     if (copy->failed && copy->stage < MOVER_SEAL)
-        copy_fail(mover, copy, turn->now_ms, "the group that is to get it refused it");
+        copy_fail(mover, copy, turn->now_ms, "the shard that is to get it refused it");
     if (turn->clock_is_ahead && (copy->stage == MOVER_OFFER || copy->stage == MOVER_COPY))
         copy_fail(mover, copy, turn->now_ms,
-                  "the clock of its group is ahead, and would expire keys of the other group early "
+                  "the clock of its shard is ahead, and would expire keys of the other shard early "
                   "(docs/run/repair.md#a-shard-that-is-ahead)");
     if (copy->stage == MOVER_OFFER && copy->accepted && mover_stalls_grant_snapshot(mover))
         mover_rows_begin(mover, copy);

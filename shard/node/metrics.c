@@ -65,7 +65,7 @@ const char *shard_node_why_not_ready(struct shard_node *node)
     if (self == NULL || !cluster_node_has_address(self))
         return "the node was removed from the cluster";
     if (node_awaits_upgrade(core))
-        return SHARD_UPGRADE_TEXT;
+        return WIRE_UPGRADE_TEXT;
     if (node->watch.was_ready)
         return NULL;
     if (core->greeting)

@@ -26,9 +26,9 @@ static const char *failure_of(const struct cluster_map *map, const struct admin_
 /* Reports the failures after which the node itself may be well. */
 static int check_way(const struct admin_found *found)
 {
-    if (found->reply == NULL && admin_failure_is_of_name(found->failure))
+    if (found->reply == NULL && found->failure_kind == ADMIN_FAILURE_NAME)
         return admin_fail("the node at %s %s: " ADMIN_NAME_HELP, found->reached, found->failure);
-    if (found->reply == NULL && admin_failure_is_of_key(found->failure))
+    if (found->reply == NULL && admin_failure_is_of_key(found->failure_kind))
         return admin_fail("the node at %s %s. A node without a map admits only the cluster key",
                           found->reached, found->failure);
     return 0;

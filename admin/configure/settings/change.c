@@ -50,7 +50,7 @@ bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
             return true;
         if (!admin_wait_next(&wait)) {
             admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE,
-                        "the map has the change, but group %u has not confirmed it. The group "
+                        "the map has the change, but shard %u has not confirmed it. The shard "
                         "takes the change as soon as it has a leader; `torc-admin status` says "
                         "what is wrong",
                         group->id);

@@ -32,6 +32,7 @@ cc_library(
         "//lib/wire:op",
         "//lib/wire:proto",
         "//lib/wire:status_counters",
+        "//lib/wire:troubles",
         "//ring",
         "//ring/balancer",
         "//ring/cluster",

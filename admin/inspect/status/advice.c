@@ -164,13 +164,3 @@ struct admin_text admin_advice_init(void)
         return admin_text("run `torc-admin init`");
     return admin_text("run `torc-admin init --profile %s`", profile_word(profile));
 }
-
-struct admin_text admin_advice_fill(const Torc__Wire__ReplicaStatus *replica, uint32_t node)
-{
-    static const char placeholders[] = " GROUP NODE`"; /* As in BASE_ADVICE_REPLICA. */
-    const char *trouble = replica->trouble, *at = strstr(trouble, placeholders);
-    if (at == NULL)
-        return admin_text("%s", trouble);
-    return admin_text("%.*s %u %u`%s", (int)(at - trouble), trouble, replica->group, node,
-                      at + strlen(placeholders));
-}

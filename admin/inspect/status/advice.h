@@ -32,7 +32,4 @@ struct admin_text admin_advice_renew(const struct admin_machines *machines);
 /* How to create the cluster. */
 struct admin_text admin_advice_init(void);
 
-/* Returns a replica's trouble, with the numbers in place of the placeholders of its command. */
-struct admin_text admin_advice_fill(const Torc__Wire__ReplicaStatus *replica, uint32_t node);
-
 #endif /* TORC_ADMIN_INSPECT_STATUS_ADVICE_H */

@@ -9,37 +9,6 @@
 
 /* ---- What follows from what ---- */
 
-enum condition {
-    ALWAYS,
-    SAME_NODES, /* Each node that has the effect has the cause too. */
-    LACKS_NODE, /* The judge of the effect has found that it is due to an unreachable node. */
-    NO_MAP,     /* The cluster waits for `init`. */
-};
-
-/* The first row that holds counts. A cause may be an effect itself, but no chain of rows may return to its code. */
-static const struct rule {
-    enum admin_code effect, cause;
-    enum condition condition;
-} rules[] = {
-    {ADMIN_NODE_SILENT, ADMIN_CLUSTER_UNREACHABLE, ALWAYS},
-    {ADMIN_GROUP_LEADERLESS, ADMIN_RECOVERY_UNFINISHED, ALWAYS},
-    {ADMIN_GROUP_LEADERLESS, ADMIN_NODE_SILENT, LACKS_NODE},
-    {ADMIN_GROUP_LEADERLESS, ADMIN_NODE_MAPLESS, NO_MAP},
-    {ADMIN_ROUTER_UNREACHABLE, ADMIN_NODE_SILENT, LACKS_NODE},
-    {ADMIN_REPLACEMENT_BLOCKED, ADMIN_NODE_SILENT, SAME_NODES},
-    {ADMIN_GROUP_MISPLACED, ADMIN_REPLACEMENT_BLOCKED, SAME_NODES},
-    {ADMIN_ORDER_BLOCKED, ADMIN_NODE_SILENT, SAME_NODES},
-    {ADMIN_ORDER_BLOCKED, ADMIN_DISK_FULL, SAME_NODES},
-    {ADMIN_NO_ROUTER, ADMIN_ROUTER_REFUSED, ALWAYS},
-    {ADMIN_NO_ROUTER, ADMIN_ROUTER_UNREACHABLE, ALWAYS},
-    {ADMIN_TRANSACTION_OLD, ADMIN_GROUP_LEADERLESS, ALWAYS},
-    {ADMIN_WRITES_REFUSED, ADMIN_DISK_FULL, ALWAYS},
-    {ADMIN_TIME_UNKNOWN, ADMIN_CLOCK_WRONG, ALWAYS},
-    {ADMIN_REPLICA_BEHIND, ADMIN_NODE_SLOW, SAME_NODES},
-    {ADMIN_JOURNAL_FULL, ADMIN_RECORDER_MISSING, ALWAYS},
-    {ADMIN_JOURNAL_FULL, ADMIN_RECORDER_STUCK, ALWAYS},
-};
-
 static bool has_problem_at(const struct admin_health *health, enum admin_code code, uint32_t node)
 {
     for (size_t i = 0; i < health->kind_count; i++) {
@@ -50,21 +19,23 @@ static bool has_problem_at(const struct admin_health *health, enum admin_code co
     return false;
 }
 
-static bool holds(const struct admin_causes *causes, const struct rule *rule,
+static bool holds(const struct admin_causes *causes, const struct admin_code_cause *rule,
                   const struct admin_problem_kind *effect)
 {
     switch (rule->condition) {
-    case ALWAYS:
+    case ADMIN_IF_NEVER:
+        return false;
+    case ADMIN_IF_ALWAYS:
         return true;
-    case LACKS_NODE:
+    case ADMIN_IF_LACKS_NODE:
         return effect->first.lacks_node;
-    case NO_MAP:
+    case ADMIN_IF_NO_MAP:
         return causes->machines->status->map == NULL;
-    case SAME_NODES:
+    case ADMIN_IF_SAME_NODES:
         break;
     }
     for (size_t i = 0; i < effect->node_count; i++) {
-        if (!has_problem_at(causes->health, rule->cause, effect->nodes[i]))
+        if (!has_problem_at(causes->health, rule->code, effect->nodes[i]))
             return false;
     }
     return effect->node_count > 0;
@@ -75,11 +46,13 @@ static const struct admin_problem_kind *parent_of(const struct admin_causes *cau
                                                   const struct admin_problem_kind *kind)
 {
     const struct admin_health *health = causes->health;
-    for (const struct rule *rule = rules; rule < rules + sizeof(rules) / sizeof(rules[0]); rule++) {
-        if (rule->effect != kind->first.code || !holds(causes, rule, kind))
+    const struct admin_code_cause *rules = admin_code_row(kind->first.code)->causes;
+    for (const struct admin_code_cause *rule = rules; rule < rules + ADMIN_CODE_CAUSES_MAX;
+         rule++) {
+        if (!holds(causes, rule, kind))
             continue;
         for (size_t i = 0; i < health->kind_count; i++) {
-            if (health->kinds[i].first.code == rule->cause)
+            if (health->kinds[i].first.code == rule->code)
                 return &health->kinds[i];
         }
     }
@@ -96,34 +69,10 @@ static enum admin_code root_of(const struct admin_causes *causes,
 
 /* ---- The list ---- */
 
-enum rank { OUTAGE, DATA_AT_RISK, PART_MISSING, OTHER, PASSING };
-
-static enum rank rank_of(const struct admin_cause *cause)
+/* The lowest rank comes first. */
+static int rank_of(const struct admin_cause *cause)
 {
-    if (cause->state == ADMIN_UNAVAILABLE)
-        return OUTAGE;
-    switch (cause->code) {
-    case ADMIN_CLUSTER_ID_SHARED:
-    case ADMIN_COPY_DIFFERS:
-    case ADMIN_LOG_CONTRADICTED:
-    case ADMIN_REPLICA_DIFFERS:
-    case ADMIN_STATE_DAMAGED:
-        return DATA_AT_RISK;
-    case ADMIN_DISK_FULL:
-    case ADMIN_NODE_ADDRESS_WRONG:
-    case ADMIN_NODE_SILENT:
-    case ADMIN_REPLICA_LOST:
-    case ADMIN_ROUTER_CUT_OFF:
-    case ADMIN_ROUTER_REFUSED:
-    case ADMIN_ROUTER_UNREACHABLE:
-        return PART_MISSING;
-    case ADMIN_GROUP_MISPLACED:
-    case ADMIN_HISTORY_INCOMPLETE:
-    case ADMIN_NODE_COPYING:
-        return PASSING;
-    default:
-        return OTHER;
-    }
+    return cause->state == ADMIN_UNAVAILABLE ? -1 : (int)admin_code_row(cause->code)->severity;
 }
 
 /* Appends the sentence about those problems of a cause that have this code. */

@@ -3,7 +3,7 @@
  *
  * One fault shows as several problems: a dead machine is an unreachable node, an unreachable router and perhaps a
  * shard without a leader. Scripts and alerts need each under its code, but an operator needs one thing to repair. So
- * a table says which code follows from which. The problems of a code that follow from no other are a cause, and
+ * problems.def says which code follows from which. The problems of a code that follow from no other are a cause, and
  * get a title. The problems that follow from them are its effects, and their advice would only distract.
  */
 #ifndef TORC_ADMIN_INSPECT_STATUS_CAUSES_H

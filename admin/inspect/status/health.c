@@ -22,10 +22,10 @@
 #include "admin/inspect/status/routers.h"
 #include "admin/inspect/status/settings.h"
 #include "admin/inspect/status/trust.h"
-#include "lib/base/slice.h"
-#include "lib/base/troubles.h"
+#include "lib/base/advice.h"
 #include "lib/net/address.h"
 #include "lib/wire/op.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 
 enum {
@@ -52,23 +52,62 @@ static struct admin_about of_replica(enum admin_code code, uint32_t node, uint32
     return (struct admin_about){.code = code, .node = node, .group = group};
 }
 
-static enum admin_code node_trouble_code(const char *trouble)
+/* ---- The troubles that nodes report ---- */
+
+static const struct trouble {
+    enum admin_code code;
+    bool has_advice;
+} troubles[] = {
+#define TROUBLE(name, problem, has_advice, text) {ADMIN_##problem, has_advice},
+#include "lib/wire/troubles.def"
+#undef TROUBLE
+};
+
+/* Version 0.23 sends no code, and a later one may send one that is unknown here. The other fields then tell the problem. */
+static bool is_known(uint32_t trouble_code)
 {
-    return base_starts_with(trouble, BASE_TROUBLE_STATE_DAMAGED) ? ADMIN_STATE_DAMAGED
-           : base_starts_with(trouble, BASE_TROUBLE_REMOVED)     ? ADMIN_NODE_REMOVED
-                                                                 : ADMIN_NODE_INACTIVE;
+    return trouble_code != WIRE_TROUBLE_NONE && trouble_code < WIRE_TROUBLE_COUNT;
 }
 
-static enum admin_code replica_trouble_code(const Torc__Wire__ReplicaStatus *replica)
+static struct trouble node_trouble(const Torc__Wire__StatusReply *reply)
 {
-    if (base_starts_with(replica->trouble, BASE_TROUBLE_REFUSES_WRITES))
-        return ADMIN_WRITES_REFUSED;
-    if (base_starts_with(replica->trouble, BASE_TROUBLE_NO_ROOM))
-        return ADMIN_DISK_FULL;
-    if (base_starts_with(replica->trouble, BASE_TROUBLE_LOST))
-        return ADMIN_REPLICA_LOST;
-    return replica->lost ? ADMIN_STATE_DAMAGED : ADMIN_GROUP_DEGRADED;
+    if (is_known(reply->trouble_code))
+        return troubles[reply->trouble_code];
+    /* A node that has not opened its state reports no map. */
+    return (struct trouble){reply->map_version != 0 ? ADMIN_NODE_REMOVED : ADMIN_STATE_DAMAGED,
+                            true};
 }
+
+static struct trouble replica_trouble(const Torc__Wire__StatusReply *reply,
+                                      const Torc__Wire__ReplicaStatus *replica)
+{
+    if (is_known(replica->trouble_code))
+        return troubles[replica->trouble_code];
+    if (replica->lost)
+        return (struct trouble){
+            replica->generation == NULL ? ADMIN_REPLICA_LOST : ADMIN_STATE_DAMAGED, true};
+    /* Only the troubles of the replica itself have a time. */
+    if (replica->trouble_since_ms == 0)
+        return troubles[replica->serving ? WIRE_TROUBLE_REFUSES_WRITES : WIRE_TROUBLE_BEING_BUILT];
+    return (struct trouble){reply->disk_full ? ADMIN_DISK_FULL : ADMIN_GROUP_DEGRADED,
+                            reply->hold != 0};
+}
+
+static void replica_trouble_judge(const Torc__Wire__StatusReply *reply,
+                                  const Torc__Wire__ReplicaStatus *replica, bool is_outage,
+                                  struct admin_health *health)
+{
+    const struct trouble trouble = replica_trouble(reply, replica);
+    struct admin_about about = of_replica(trouble.code, reply->node, replica->group);
+    struct admin_text advice = admin_text("%s", trouble.has_advice ? ADMIN_ADVICE : "");
+    if (replica->lost && !trouble.has_advice)
+        advice = admin_text("; " ADMIN_ADVICE BASE_ADVICE_REPLICA, replica->group, reply->node);
+    about.is_outage = is_outage;
+    admin_health_add(health, about, "node %u, shard %u: %s%s", reply->node, replica->group,
+                     replica->trouble, advice.text);
+}
+
+/* ---- Shards and nodes ---- */
 
 /* Both sides report a contradiction. If the leader does, one problem is enough, and it names the side that does not serve. */
 static void contradiction_judge(const struct admin_status *status, uint32_t node,
@@ -85,7 +124,7 @@ static void contradiction_judge(const struct admin_status *status, uint32_t node
         return;
     }
     admin_health_add(health, of_replica(ADMIN_LOG_CONTRADICTED, node, replica->group),
-                     "node %u has decided other entries of group %u than node %u, so acknowledged "
+                     "node %u has decided other entries of shard %u than node %u, so acknowledged "
                      "writes may be missing: " ADMIN_ADVICE
                      "copy its data directory before you replace anything (docs/run/repair.md)",
                      node, replica->group, other);
@@ -159,7 +198,7 @@ static bool hidden_leader_judge(const struct admin_status *status,
         if (follower == 0 || other_address(status, member->node) != NULL)
             continue;
         admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, group->id)),
-                         "group %u has no leader that answers this machine, but node %u still "
+                         "shard %u has no leader that answers this machine, but node %u still "
                          "follows node %u: " ADMIN_ADVICE
                          "if that lasts, a link is broken, and clients may be served. Run "
                          "`torc-admin status` on the machine of node %u",
@@ -175,11 +214,9 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     const struct cluster_map_group *group = admin_map_group(status->map, id);
     const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id).replica;
     if (leader != NULL) {
-        uint32_t node = admin_status_leader(status, id).node;
         if (leader->trouble[0] != '\0')
-            admin_health_add(health,
-                             admin_about_outage(of_replica(replica_trouble_code(leader), node, id)),
-                             "node %u, group %u: %s", node, id, leader->trouble);
+            replica_trouble_judge(admin_status_leader(status, id).reply, leader,
+                                  true /* is_outage */, health);
         copies_judge(leader, health);
         if (leader->clock_ahead_ms > 0)
             admin_health_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
@@ -189,7 +226,7 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
         if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
             admin_health_add(
                 health, of_group(ADMIN_TRANSACTION_OLD, id),
-                "a transaction that group %u coordinates has held locks in group %u "
+                "a transaction that shard %u coordinates has held locks in shard %u "
                 "for %s: " ADMIN_ADVICE
                 "`torc-admin txn list` says what it waits for (docs/run/troubleshooting.md)",
                 leader->lock_coordinator, id, admin_duration(leader->lock_age_ms).text);
@@ -205,11 +242,11 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     for (size_t i = 0; group != NULL && i < group->replica_count; i++)
         about.lacks_node |= other_address(status, group->replicas[i].node) == NULL;
     if (missing == 0)
-        admin_health_add(health, about, "group %u has no leader that serves", id);
+        admin_health_add(health, about, "shard %u has no leader that serves", id);
     else
         admin_health_add(
             health, about,
-            "group %u has no leader that serves: %u of its %u replicas are missing, and "
+            "shard %u has no leader that serves: %u of its %u replicas are missing, and "
             "it needs %u",
             id, missing, voters, voters / 2 + 1);
 }
@@ -259,8 +296,7 @@ static bool is_new_at(const struct admin_status *status, const char *address)
  * that the nodes with a map admit, such as the admin key of a profile. */
 static bool seems_new(const struct admin_status *status, const struct admin_status_node *node)
 {
-    return node->reply == NULL && status->map != NULL &&
-           admin_failure_refusal(node->reason) == NET_REFUSAL_STRANGER;
+    return node->reply == NULL && status->map != NULL && node->failure == ADMIN_FAILURE_STRANGER;
 }
 
 /* Whether the node runs, has no map, and is not in the place of a node of the map. */
@@ -276,14 +312,16 @@ static bool is_newcomer(const struct admin_status *status, const struct admin_st
     return true;
 }
 
-/* Returns what follows `replace --with`: a new node that waits already, or else a placeholder. */
+static const char any_machine[] = "MACHINE";
+
+/* Returns what follows `replace --with`: a new node that waits already, or else any_machine. */
 static const char *replacement_of(const struct admin_status *status)
 {
     for (size_t i = 0; i < status->count; i++) {
         if (is_newcomer(status, &status->nodes[i]))
             return status->nodes[i].address;
     }
-    return "MACHINE";
+    return any_machine;
 }
 
 /* `grow` refuses while a node is unreachable, and a new machine is then most likely meant to replace that node. */
@@ -367,7 +405,7 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
     else if (!admin_members_allow_repair(status, id))
         admin_health_add(health, about,
                          MAPLESS ", and the cluster's map does not have this node. " ADMIN_ADVICE
-                                 "It can join when group 0 has a majority again",
+                                 "It can join when shard 0 has a majority again",
                          id, node->address);
     else
         admin_health_add(health, about,
@@ -443,7 +481,7 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
                          node->id, node->address, node->reason,
                          admin_advice_start(node->address).text,
                          is_machine ? "shrink" : "node remove", name);
-    else if (strcmp(with, "MACHINE") == 0 && admin_advice_dev_process(node->address) != 0)
+    else if (with == any_machine && admin_advice_dev_process(node->address) != 0)
         admin_health_add(
             health, silent,
             "node %u at %s %s: " ADMIN_ADVICE
@@ -452,17 +490,16 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
             node->id, node->address, node->reason, admin_advice_start(node->address).text,
             admin_advice_dev_process(node->address), silence_text(status, node->id).text);
     else
-        admin_health_add(health, silent,
-                         "node %u at %s %s: " ADMIN_ADVICE
-                         "%s; if it exits, its log says why. If it runs, check its address and the "
-                         "firewall. If it is gone for good, %srun "
-                         "`torc-admin replace %s --with %s`%s",
-                         node->id, node->address, node->reason,
-                         admin_advice_start(node->address).text,
-                         strcmp(with, "MACHINE") == 0
-                             ? "set up a new machine (docs/run/growing.md#adding-machines) and "
-                             : "",
-                         name, with, silence_text(status, node->id).text);
+        admin_health_add(
+            health, silent,
+            "node %u at %s %s: " ADMIN_ADVICE
+            "%s; if it exits, its log says why. If it runs, check its address and the "
+            "firewall. If it is gone for good, %srun "
+            "`torc-admin replace %s --with %s`%s",
+            node->id, node->address, node->reason, admin_advice_start(node->address).text,
+            with == any_machine ? "set up a new machine (docs/run/growing.md#adding-machines) and "
+                                : "",
+            name, with, silence_text(status, node->id).text);
 }
 
 static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
@@ -472,9 +509,9 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
         return;
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
     const char *other = other_address(status, node->id);
-    if (admin_failure_is_of_key(node->reason) && !seems_new(status, node))
+    if (admin_failure_is_of_key(node->failure) && !seems_new(status, node))
         admin_health_add(health, silent, "node %u at %s %s", node->id, node->address, node->reason);
-    else if (admin_failure_is_of_name(node->reason))
+    else if (node->failure == ADMIN_FAILURE_NAME)
         admin_health_add(
             health, silent,
             "node %u at %s %s: " ADMIN_ADVICE ADMIN_NAME_HELP
@@ -666,11 +703,25 @@ static bool presence_judge(const struct admin_status *status, const struct admin
     }
     if (!node->reply->initialised)
         mapless_judge(status, node, health);
+    const struct trouble trouble = node_trouble(node->reply);
     if (node->reply->trouble[0] != '\0')
-        admin_health_add(health, admin_about_node(node_trouble_code(node->reply->trouble), id),
-                         "node %u at %s: %s", id, node->address, node->reply->trouble);
+        admin_health_add(health, admin_about_node(trouble.code, id), "node %u at %s: %s%s", id,
+                         node->address, node->reply->trouble,
+                         trouble.has_advice ? ADMIN_ADVICE : "");
     disk_judge(status, node, health);
     return true;
+}
+
+/* Whether another problem covers the replica's trouble, or the trouble is only that the shard is new. */
+static bool is_left_out(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
+                        const Torc__Wire__ReplicaStatus *replica)
+{
+    if (replica->rebuild != NULL || admin_status_leader(status, replica->group).replica == replica)
+        return true;
+    return replica_trouble(reply, replica).code == ADMIN_GROUP_DEGRADED &&
+           (replica->contradicted_by != 0 ||
+            admin_redundancy_group_starts(status, replica->group) ||
+            (replica->decided == 0 && admin_redundancy_group_is_empty(status, replica->group)));
 }
 
 static void node_judge(const struct admin_status *status, const struct admin_status_node *node,
@@ -686,18 +737,8 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
         if (replica->contradicted_by != 0)
             contradiction_judge(status, id, replica, health);
         lag_judge(status, id, replica, health);
-        if (replica->trouble[0] == '\0' || replica->rebuild != NULL ||
-            (replica->contradicted_by != 0 &&
-             replica_trouble_code(replica) == ADMIN_GROUP_DEGRADED))
-            continue;
-        bool is_new =
-            replica_trouble_code(replica) == ADMIN_GROUP_DEGRADED &&
-            (admin_redundancy_group_starts(status, replica->group) ||
-             (replica->decided == 0 && admin_redundancy_group_is_empty(status, replica->group)));
-        if (!is_new && admin_status_leader(status, replica->group).replica != replica)
-            admin_health_add(health, of_replica(replica_trouble_code(replica), id, replica->group),
-                             "node %u, group %u: %s", id, replica->group,
-                             admin_advice_fill(replica, id).text);
+        if (replica->trouble[0] != '\0' && !is_left_out(status, node->reply, replica))
+            replica_trouble_judge(node->reply, replica, false /* is_outage */, health);
     }
 }
 
@@ -769,7 +810,7 @@ static void replacements_judge(const struct admin_status *status, struct admin_h
     for (const struct admin_blocked *blocked = list; blocked < list + count; blocked++)
         admin_health_add(health,
                          of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
-                         "the cluster cannot move %u %s from node %u to other nodes: group %u %s",
+                         "the cluster cannot move %u %s from node %u to other nodes: shard %u %s",
                          blocked->replicas, blocked->replicas == 1 ? "replica" : "replicas",
                          blocked->node, blocked->group, reasons[blocked->obstacle]);
 }
@@ -801,7 +842,7 @@ static void loading_judge(const struct admin_status *status, struct admin_health
     const struct admin_text text = admin_loading_text(status->map);
     if (!admin_map_is_standby(status->map) && text.text[0] != '\0')
         admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RESTORE_UNFINISHED)),
-                         "%s", text.text);
+                         "%s" ADMIN_ADVICE, text.text);
 }
 
 static void users_judge(const struct admin_status *status, struct admin_health *health)
@@ -830,10 +871,10 @@ static void recovery_judge(const struct admin_status *status, struct admin_healt
             "`torc-admin recover --lost NODES` prints the plan that finishes it");
 }
 
-static bool has_refusal(const struct admin_status *status, enum net_refusal refusal)
+static bool has_failure(const struct admin_status *status, enum admin_failure failure)
 {
     for (size_t i = 0; i < status->count; i++) {
-        if (admin_failure_refusal(status->nodes[i].reason) == refusal)
+        if (status->nodes[i].failure == failure)
             return true;
     }
     return false;
@@ -844,14 +885,14 @@ static void unknown_judge(const struct admin_status *status, struct admin_health
 {
     const struct admin_about about =
         admin_about_outage(admin_about_cluster(ADMIN_CLUSTER_UNREACHABLE));
-    if (has_refusal(status, NET_REFUSAL_STRANGER))
+    if (has_failure(status, ADMIN_FAILURE_STRANGER))
         admin_health_add(health, about,
                          "no node admits this key. " ADMIN_ADVICE
                          "If the cluster is new, set up all its machines and %s"
                          ". Otherwise the key was revoked or never added, or the nodes' disks "
                          "are empty: --key-file with the cluster key shows which",
                          admin_advice_init().text);
-    else if (has_refusal(status, NET_REFUSAL_CLOSED))
+    else if (has_failure(status, ADMIN_FAILURE_CLOSED))
         admin_health_add(
             health, about,
             "no node completes the handshake, though the cluster may serve: " ADMIN_ADVICE

@@ -68,7 +68,7 @@ static void facts_gather(const struct admin_target *target, const struct cluster
     admin_status_gather(target, &status);
     facts->leader = admin_status_leader(&status, facts->group).node;
     const struct cluster_map_node *node = admin_map_node(map, facts->leader);
-    facts->problem = facts->leader == 0 ? "no replica leads the group"
+    facts->problem = facts->leader == 0 ? "no replica leads the shard"
                      : node == NULL     ? "the leader is not in the map"
                                         : value_ask(target, node->address, facts);
     admin_status_free(&status);

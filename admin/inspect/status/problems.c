@@ -8,10 +8,21 @@
 static_assert((int)ADMIN_CODE_COUNT <= (int)ADMIN_PROBLEMS_MAX, "a full list shows every code");
 
 static const struct admin_code_row rows[] = {
-#define PROBLEM(name, code, meaning, advice, ...)                                                  \
-    {#code, (advice), "docs/reference/problems.md#" #code},
+#define CAUSE(name, condition)                                                                     \
+    {                                                                                              \
+        ADMIN_##name, ADMIN_IF_##condition                                                         \
+    }
+#define PROBLEM(name, code, severity, subject, title, meaning, advice, page, link, ...)            \
+    {#code,                                                                                        \
+     (title),                                                                                      \
+     (advice),                                                                                     \
+     "docs/reference/problems.md#" #code,                                                          \
+     ADMIN_SEVERITY_##severity,                                                                    \
+     ADMIN_OF_##subject,                                                                           \
+     {__VA_ARGS__}},
 #include "admin/inspect/status/problems.def"
 #undef PROBLEM
+#undef CAUSE
 };
 
 const struct admin_code_row *admin_code_row(enum admin_code code)
@@ -44,12 +55,6 @@ void admin_problems_add(struct admin_problem list[ADMIN_PROBLEMS_MAX], size_t *c
         memmove(&list[place], &list[place + 1], (--*count - place) * sizeof(*list));
     }
     list[(*count)++] = *problem;
-}
-
-/* Texts that nodes send have no mark, but their advice names a command. */
-bool admin_problem_has_advice(const struct admin_problem *problem)
-{
-    return problem->advice_at != 0 || strstr(problem->text, "`torc-") != NULL;
 }
 
 /* ---- The health of a cluster ---- */

@@ -16,9 +16,41 @@ enum admin_code {
     ADMIN_CODE_COUNT
 };
 
+/* The worst first. An outage comes before all of them. */
+enum admin_severity {
+    ADMIN_SEVERITY_DATA_AT_RISK,
+    ADMIN_SEVERITY_PART_MISSING,
+    ADMIN_SEVERITY_OTHER,
+    ADMIN_SEVERITY_PASSING,
+};
+
+enum admin_subject {
+    ADMIN_OF_CLUSTER,  /* The title is the whole sentence. */
+    ADMIN_OF_NODES,    /* The processes, even if they are all on their machine. */
+    ADMIN_OF_MACHINES, /* The machines, if all their nodes have the problem. Else the nodes. */
+    ADMIN_OF_SHARDS,
+    ADMIN_OF_ROUTERS,
+};
+
+enum admin_condition {
+    ADMIN_IF_NEVER, /* Fills the unused places of a row. */
+    ADMIN_IF_ALWAYS,
+    ADMIN_IF_SAME_NODES, /* Each node that has the effect has the cause too. */
+    ADMIN_IF_LACKS_NODE, /* The judge of the effect has found that it is due to an unreachable node. */
+    ADMIN_IF_NO_MAP,     /* The cluster waits for `init`. */
+};
+
+enum { ADMIN_CODE_CAUSES_MAX = 3 };
+
 struct admin_code_row {
-    const char *code, *advice;
+    const char *code, *title, *advice;
     const char *manual; /* The code's section in the manual, from the root of the tree. */
+    enum admin_severity severity;
+    enum admin_subject subject;
+    struct admin_code_cause {
+        enum admin_code code;
+        enum admin_condition condition;
+    } causes[ADMIN_CODE_CAUSES_MAX];
 };
 const struct admin_code_row *admin_code_row(enum admin_code code);
 
@@ -39,7 +71,8 @@ struct admin_problem {
     enum admin_health_state state; /* The health of a cluster that has only this problem. */
     uint32_t node, group;
     char text[ADMIN_PROBLEM_SIZE];
-    size_t advice_at; /* Where the advice in the text begins. 0: no place is marked. */
+    size_t
+        advice_at; /* Where the advice in the text begins. 0: it has none, so readers need that of the code. */
     size_t
         settings_at; /* Where sentences about settings begin, at the text's end. 0: it has none. */
     char machine[CLUSTER_HOST_SIZE]; /* These two are as in struct admin_about. "": no machine. */
@@ -52,9 +85,6 @@ struct admin_problem {
  * that are the cause. */
 void admin_problems_add(struct admin_problem list[ADMIN_PROBLEMS_MAX], size_t *count,
                         size_t *left_out, const struct admin_problem *problem);
-
-/* Whether the text itself says what to do. If not, readers need the advice of the code. */
-bool admin_problem_has_advice(const struct admin_problem *problem);
 
 /* ---- The health of a cluster ---- */
 
@@ -111,7 +141,8 @@ struct admin_about admin_about_cluster(enum admin_code code);
 struct admin_about admin_about_node(enum admin_code code, uint32_t node);
 struct admin_about admin_about_outage(struct admin_about about);
 
-/* In the format of a problem, this mark stands between what is wrong and what to do. It is not printed. */
+/* In the format of a problem, this mark stands between what is wrong and what to do. It is not printed.
+ * At the end of a format, it says that the text has its advice somewhere else. */
 #define ADMIN_ADVICE "\037"
 
 void admin_health_clear(struct admin_health *health);

@@ -13,7 +13,5 @@ enum { ADMIN_TITLE_SIZE = 512 };
 /* Appends the sentence about `whole`, which counts all its problems, without a capital or a full stop. */
 void admin_title_add(const struct admin_problem_kind *whole, const struct admin_machines *machines,
                      char text[ADMIN_TITLE_SIZE]);
-/* False: the code has no sentence of its own, and gets one that only names it. */
-bool admin_title_exists(enum admin_code code);
 
 #endif /* TORC_ADMIN_INSPECT_STATUS_TITLES_H */

@@ -9,7 +9,6 @@
 #include "admin/inspect/status/places.h"
 #include "admin/inspect/status/room.h"
 #include "lib/base/assert.h"
-#include "lib/base/wording.h"
 #include "ring/cluster/map.h"
 
 enum {
@@ -146,10 +145,7 @@ static void subjects_add(const struct admin_problem_kind *kind, struct admin_tex
         numbers_add(text, kind->groups, kind->group_count);
         admin_text_add(text, ")");
     } else {
-        bool is_of_routers = kind->first.code == ADMIN_ROUTER_CUT_OFF ||
-                             kind->first.code == ADMIN_ROUTER_REFUSED ||
-                             kind->first.code == ADMIN_ROUTER_UNREACHABLE ||
-                             kind->first.code == ADMIN_CERTIFICATE_EXPIRING;
+        bool is_of_routers = admin_code_row(kind->first.code)->subject == ADMIN_OF_ROUTERS;
         admin_text_add(text, "%s %s", count.text, is_of_routers ? "routers" : "times");
     }
 }
@@ -185,7 +181,7 @@ static void kind_add(const struct admin_verdict *verdict, const struct admin_pro
     }
     admin_text_add(&line->words, "%s", kind->first.text);
     /* Before `init` no shard has a leader, and the advice of the codes is for a cluster that exists. */
-    if (verdict->status->map != NULL && !admin_problem_has_advice(&kind->first))
+    if (verdict->status->map != NULL && kind->first.advice_at == 0)
         admin_text_add(&line->words, ". %.*s", (int)strlen(row->advice) - 1, row->advice);
 }
 
@@ -253,14 +249,12 @@ static size_t rows_of(const struct admin_screen *screen, const struct line *line
 /* Prints a text in one row, and cuts it if need be. It stops before a command, since half of one would mislead. */
 static void short_print(const char *text, const char *code, struct admin_screen *screen)
 {
-    char *worded = base_wording_for_operators(text);
-    size_t size = strcspn(worded, "`"), room = screen->columns - strlen(code) - 6;
+    size_t size = strcspn(text, "`"), room = screen->columns - strlen(code) - 6;
     TORC_ASSERT(room < screen->columns);
-    const bool fits = worded[size] == '\0' && size <= room;
-    for (size = size < room ? size : room; !fits && size > 0 && worded[size] != ' ';)
+    const bool fits = text[size] == '\0' && size <= room;
+    for (size = size < room ? size : room; !fits && size > 0 && text[size] != ' ';)
         size--;
-    admin_screen_row(screen, "  %.*s%s%s", (int)size, worded, fits ? "" : " ...", code);
-    free(worded);
+    admin_screen_row(screen, "  %.*s%s%s", (int)size, text, fits ? "" : " ...", code);
 }
 
 /* Prints a remark, or a title with those of its details that fit into `rows`. Uses one row in any case. */

@@ -171,7 +171,7 @@ static void replicas_compare(struct verify *run, const Torc__Wire__StatusReply *
                              const Torc__Wire__ReplicaStatus *replica)
 {
     if (replica->contradicted_by != 0)
-        flaw_add(run, "the replicas of group %u on nodes %u and %u have decided different entries",
+        flaw_add(run, "the replicas of shard %u on nodes %u and %u have decided different entries",
                  replica->group, reply->node, replica->contradicted_by);
     for (size_t i = 0; i < run->status->count; i++) {
         const Torc__Wire__StatusReply *other = run->status->nodes[i].reply;
@@ -180,7 +180,7 @@ static void replicas_compare(struct verify *run, const Torc__Wire__StatusReply *
             if (twin->group == replica->group && other->node > reply->node &&
                 twin->applied == replica->applied && twin->applied != 0 && twin->rebuild == NULL &&
                 replica->rebuild == NULL && twin->state_hash != replica->state_hash)
-                flaw_add(run, "the replicas of group %u on nodes %u and %u have different states",
+                flaw_add(run, "the replicas of shard %u on nodes %u and %u have different states",
                          twin->group, reply->node, other->node);
         }
     }

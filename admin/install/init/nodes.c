@@ -75,8 +75,8 @@ static int answers_check(const struct admin_discovery *discovery, struct wire_id
         if (found->reply == NULL)
             ADMIN_APPEND(text, "\n  the node at %s%s %s%s", found->reached,
                          found->is_named ? "" : " (from the setting host_ports)", found->failure,
-                         admin_failure_is_of_name(found->failure) ? ": " ADMIN_NAME_HELP
-                         : found->is_named                        ? ""
+                         found->failure_kind == ADMIN_FAILURE_NAME ? ": " ADMIN_NAME_HELP
+                         : found->is_named                         ? ""
                                            : "; check that its port is open in the firewall");
         else if (!admin_status_belongs(cluster, &found->cluster))
             ADMIN_APPEND(text, "\n  the node at %s was formatted for cluster %s, and not for %s",

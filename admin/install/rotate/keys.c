@@ -97,12 +97,13 @@ static void need_nodes(struct admin_rotate *rotation)
 static void need_new_key(struct admin_rotate *rotation, const struct keys *keys,
                          const struct net_key *listener, const char *lack)
 {
-    const char *failures[CLUSTER_MAP_NODES_MAX];
+    enum admin_probe_result results[CLUSTER_MAP_NODES_MAX];
     need_nodes(rotation);
-    admin_rotate_probe(rotation, &keys->new[CLUSTER], listener, failures);
+    admin_rotate_probe(rotation, &keys->new[CLUSTER], listener, results);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        if (failures[at] != NULL && admin_status_reply(&rotation->status, node->id) != NULL)
+        if (results[at] != ADMIN_PROBE_PASSES &&
+            admin_status_reply(&rotation->status, node->id) != NULL)
             admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address, lack);
     }
 }
@@ -344,7 +345,7 @@ static int lock_old_out(struct admin_rotate *rotation)
 
 static int check_refused(struct admin_rotate *rotation)
 {
-    const char *failures[CLUSTER_MAP_NODES_MAX];
+    enum admin_probe_result results[CLUSTER_MAP_NODES_MAX];
     struct keys keys;
     if (keys_read(rotation, &keys) != 0)
         return 1;
@@ -356,12 +357,12 @@ static int check_refused(struct admin_rotate *rotation)
                               "somebody has added an old key again: `torc-admin access revoke %s`",
                               back.revoke_keys[i]);
     /* Silence proves nothing: the node must say that it refuses the key. */
-    admin_rotate_probe(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, failures);
+    admin_rotate_probe(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, results);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
         if (admin_rotate_has_node(rotation, node) &&
             admin_status_reply(&rotation->status, node->id) != NULL &&
-            (failures[at] == NULL || admin_failure_refusal(failures[at]) != NET_REFUSAL_STRANGER))
+            results[at] != ADMIN_PROBE_REFUSED)
             admin_rotate_wait_for(rotation, "node %u at %s does not refuse the old cluster key",
                                   node->id, node->address);
     }

@@ -7,7 +7,7 @@ enum { ASK_MS = 2000 };
 struct probe {
     const struct admin_rotate *rotation;
     struct net_keys keys;
-    const char **failures;
+    enum admin_probe_result *results;
 };
 
 static void probe_node(struct admin_caller *caller, size_t index, void *context)
@@ -15,7 +15,7 @@ static void probe_node(struct admin_caller *caller, size_t index, void *context)
     const struct probe *probe = context;
     const struct cluster_map_node *node = &probe->rotation->map.nodes[index];
     Torc__Wire__MapReply *reply;
-    probe->failures[index] = NULL;
+    probe->results[index] = ADMIN_PROBE_PASSES;
     if (!admin_rotate_has_node(probe->rotation, node))
         return;
     admin_caller_use_keys(caller, &probe->keys);
@@ -24,17 +24,19 @@ static void probe_node(struct admin_caller *caller, size_t index, void *context)
     if (status == TORC_OK)
         torc__wire__map_reply__free_unpacked(reply, NULL);
     else
-        probe->failures[index] = admin_caller_failure(caller, status);
+        probe->results[index] = admin_caller_failure_kind(caller, status) == ADMIN_FAILURE_STRANGER
+                                    ? ADMIN_PROBE_REFUSED
+                                    : ADMIN_PROBE_FAILS;
 }
 
 void admin_rotate_probe(const struct admin_rotate *rotation, const struct net_key_pair *own,
                         const struct net_key *listener,
-                        const char *ret_failures[CLUSTER_MAP_NODES_MAX])
+                        enum admin_probe_result ret_results[CLUSTER_MAP_NODES_MAX])
 {
     /* Without the path of the cluster file, the dialer does not read that again. */
     struct probe probe = {.rotation = rotation,
                           .keys = {.own = *own, .file = admin_keys()->file},
-                          .failures = ret_failures};
+                          .results = ret_results};
     if (listener != NULL) {
         probe.keys.file.keys[0] = *listener;
         probe.keys.file.key_count = 1;

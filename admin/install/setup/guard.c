@@ -104,7 +104,8 @@ static bool awaits_name(const struct stop *stop, struct admin_wait *wait)
     const struct admin_status *status = &stop->view.status;
     for (size_t i = 0; i < status->count && status->nodes[0].reply == NULL; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        if (!admin_name_may_cure(node->address, node->reason) || admin_wait_is_over(wait))
+        if (node->reason == NULL || !admin_name_may_cure(node->address, node->failure) ||
+            admin_wait_is_over(wait))
             continue;
         admin_wait_say(wait, "waiting for the node at %s, which %s", node->address, node->reason);
         return admin_wait_next(wait);

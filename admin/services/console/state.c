@@ -238,9 +238,7 @@ static json_t *problem_json(const struct admin_problem *problem)
     while (size > 0 && strchr(" .:;", problem->text[size - 1]) != NULL)
         size--;
     struct admin_text finding = admin_text("%.*s", (int)size, problem->text);
-    const char *advice = problem->advice_at != 0             ? problem->text + problem->advice_at
-                         : admin_problem_has_advice(problem) ? ""
-                                                             : row->advice;
+    const char *advice = problem->advice_at != 0 ? problem->text + problem->advice_at : row->advice;
     return ADMIN_JSON("code", row->code, "node",
                       admin_json_number(problem->node != ADMIN_NO_NODE, problem->node), "shard",
                       admin_json_number(problem->group != ADMIN_NO_GROUP, problem->group), "health",

@@ -107,20 +107,6 @@ static bool node_answers(const json_t *state, json_int_t id)
 
 /* ---- Problems ---- */
 
-/* Returns the size of the part that says what is wrong, without the advice. A colon after a number, as in
- * "node 2, shard 1: it is being built", ends only the subject. */
-static int finding_size(const char *text)
-{
-    int size = 0;
-    for (; text[size] != '\0'; size++) {
-        bool is_subject = size > 0 && text[size] == ':' && isdigit((unsigned char)text[size - 1]);
-        if ((strchr(":;.", text[size]) != NULL && text[size + 1] == ' ' && !is_subject) ||
-            strncmp(text + size, " (docs/", strlen(" (docs/")) == 0)
-            break;
-    }
-    return size;
-}
-
 static void problem_tell(struct step *step, const json_t *problem, bool has_ended)
 {
     struct admin_text text;
@@ -132,11 +118,10 @@ static void problem_tell(struct step *step, const json_t *problem, bool has_ende
     struct admin_text lasted = duration(step, admin_json_get_number(problem, "since_ms"));
     const char *host = field_text(field_find(step->state, "nodes", "node", node), "host");
     if (!has_ended)
-        text = admin_text("%.*s%s%s%s", finding_size(said), said,
-                          host[0] == '\0' ? "" : ", on machine ", host,
+        text = admin_text("%s%s%s%s", said, host[0] == '\0' ? "" : ", on machine ", host,
                           step->before == NULL ? " (it began before the console did)" : "");
     else if (strcmp(code, "node_silent") != 0 || node == 0)
-        text = admin_text("ended after %s: %.*s", lasted.text, finding_size(said), said);
+        text = admin_text("ended after %s: %s", lasted.text, said);
     else if (node_answers(step->state, node))
         text = admin_text("node %lld answers again, after %s", node, lasted.text);
     else
@@ -457,10 +442,8 @@ static void pacing_compare(struct step *step)
 {
     const json_t *item;
     FIELD_EACH (item, step->state, "pacing") {
-        const char *text = field_text(item, "text"), *figures = strstr(text, " (");
         if (pacing_find(step->before, item) == NULL)
-            tell(step, (struct sort){"pacing", "paced"}, NULL, "%.*s",
-                 (int)(figures == NULL ? strlen(text) : (size_t)(figures - text)), text);
+            tell(step, (struct sort){"pacing", "paced"}, NULL, "%s", field_text(item, "summary"));
     }
     FIELD_EACH (item, step->before, "pacing") {
         const struct sort sort = {"pacing", "healthy"};

@@ -273,6 +273,16 @@ static bool command_take(struct admin_applier *applier, const struct admin_sourc
            applier->batch.size < BATCH_SIZE_MAX;
 }
 
+/* Notes what follows from this failure of the spool, and returns false. */
+static bool spool_fails(const struct admin_applier *applier, enum torc_status status)
+{
+    struct admin_source_state state;
+    admin_source_replica_state(applier->replica, &state);
+    applier->config.site->needs_restart =
+        status == TORC_CLOSED ? state.needs_snapshot : status != TORC_IO;
+    return false;
+}
+
 /* False: the spool has failed, and the site's trouble says why. */
 static bool gather(struct admin_applier *applier, struct admin_follow_position *next,
                    struct gathered *gathered)
@@ -281,20 +291,21 @@ static bool gather(struct admin_applier *applier, struct admin_follow_position *
     const struct admin_follow_stream *stream = &next->streams[applier->config.primary];
     const uint64_t first = stream->offset;
     struct admin_source_command command;
-    if ((applier->read_offset != first || applier->spool_id != stream->spool_id) &&
-        admin_source_replica_seek(applier->replica, first, error) != TORC_OK)
-        return false;
+    enum torc_status status = TORC_OK;
+    if (applier->read_offset != first || applier->spool_id != stream->spool_id)
+        status = admin_source_replica_seek(applier->replica, first, error);
+    if (status != TORC_OK)
+        return spool_fails(applier, status);
     applier->read_offset = first;
     applier->spool_id = stream->spool_id;
     base_builder_clear(&applier->batch);
     do {
-        enum torc_status status =
-            admin_source_replica_read(applier->replica, 0 /* timeout_ms */, error, &command);
+        status = admin_source_replica_read(applier->replica, 0 /* timeout_ms */, error, &command);
         if (status == TORC_TIMEOUT)
             return true;
         if (status != TORC_OK) { /* The next step meets the failure again. */
             applier->read_offset = UINT64_MAX;
-            return stream->offset != first;
+            return stream->offset != first || spool_fails(applier, status);
         }
         applier->read_offset = command.end_offset;
     } while (command_take(applier, &command, next, gathered) &&

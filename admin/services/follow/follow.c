@@ -323,8 +323,7 @@ static int serve(struct follower *follower)
             admin_json_print(ADMIN_JSON("phase", "ended", "error", json_null()));
         return 0;
     }
-    admin_fail("%s%s%s", site->trouble,
-               strstr(site->trouble, " anew") != NULL ? ": " RESTART_ADVICE : "",
+    admin_fail("%s%s%s", site->trouble, site->needs_restart ? ": " RESTART_ADVICE : "",
                admin_follow_is_marked(site->view) ? ". The cluster stays closed" : "");
     if (admin_is_json)
         admin_json_print(ADMIN_JSON("phase", "stopped", "error", admin_json_error(1)));

@@ -40,6 +40,7 @@ struct admin_follow_site {
     struct base_builder row;               /* Its bytes, which may be of an older format. */
     uint64_t swaps;                        /* The cluster's number of SWAPDBs at the last read. */
     char trouble[ADMIN_SOURCE_ERROR_SIZE];
+    bool needs_restart; /* The trouble is of a spool, and only a new snapshot ends it. */
 };
 
 static inline bool admin_follow_is_marked(const struct admin_view *view)

@@ -370,8 +370,10 @@ static enum admin_follow_outcome batch_apply(struct follower *follower, size_t i
     }
     /* The receiver may have given up since the step began. */
     admin_source_replica_state(follower->source.replicas[index], &primary->spool);
-    return outcome == ADMIN_FOLLOW_STOPPED && awaits_resync(follower, index) ? ADMIN_FOLLOW_DONE
-                                                                             : outcome;
+    if (outcome != ADMIN_FOLLOW_STOPPED || !awaits_resync(follower, index))
+        return outcome;
+    follower->site.needs_restart = false; /* This primary gets a new snapshot by itself. */
+    return ADMIN_FOLLOW_DONE;
 }
 
 /* Applies one batch. The primaries take turns. */
@@ -424,8 +426,10 @@ static const char *spool_look(struct follower *follower, size_t index)
     /* The applier first applies what the spool has, and then meets the failure itself. */
     bool needs_receiver =
         is_claimed || (stream->stage == ADMIN_FOLLOW_LOADING && !follower->is_loaded);
-    return needs_receiver && spool->has_failed && !awaits_resync(follower, index) ? spool->trouble
-                                                                                  : NULL;
+    if (!needs_receiver || !spool->has_failed || awaits_resync(follower, index))
+        return NULL;
+    follower->site.needs_restart = spool->needs_snapshot;
+    return spool->trouble;
 }
 
 /* Snapshots are loaded together, so that one sweep and one count serve all of them. */

@@ -117,7 +117,7 @@ static int retry(struct follower *follower, const char *trouble)
 /* ---- Becoming a standby ---- */
 
 #define NO_POINT  "the archive has no point yet; `history record` stores them"
-#define NO_LEADER "a group has no leader; `torc-admin status` says more"
+#define NO_LEADER "a shard has no leader; `torc-admin status` says more"
 
 static int ask(struct follower *follower, const struct admin_history_head *head, uint64_t keys)
 {

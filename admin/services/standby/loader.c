@@ -177,7 +177,7 @@ static bool feeder_is_well(struct admin_loader *loader)
     return loader_fail(loader,
                        failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED
                                                                : ADMIN_LOADER_FAILED,
-                       "group %u %s", group, failure.text);
+                       "shard %u %s", group, failure.text);
 }
 
 /* Drives the feeder until that shard's queue has room, or with SIZE_MAX until all requests are answered. */
@@ -219,7 +219,7 @@ static bool position_of(struct admin_loader *loader, size_t at, struct admin_pos
     return shard.position.size == 0 ||
            admin_position_read(shard.position, ret_position) == TORC_OK ||
            loader_fail(loader, ADMIN_LOADER_FAILED,
-                       "group %u has a position that this torc-admin cannot read; use that of the "
+                       "shard %u has a position that this torc-admin cannot read; use that of the "
                        "nodes' version",
                        shard.group);
 }

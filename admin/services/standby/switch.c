@@ -108,7 +108,7 @@ static int source_check(struct handover *handover)
     if (site->view.status.map == NULL || admin_map_moves_left(site->view.status.map) > 0 ||
         admin_site_key_count(site) == UINT64_MAX)
         return admin_fail(
-            "%s moves vnodes, or has a group without a leader. Wait until that is over", name);
+            "%s moves vnodes, or has a shard without a leader. Wait until that is over", name);
     if (cluster_map_is_standby(map) && !site->standby->is_blank &&
         !is_of(site->standby, &handover->from) && !is_of(site->standby, &handover->to))
         return admin_fail("another switch hands %s over to a third cluster", name);

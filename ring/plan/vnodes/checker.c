@@ -200,40 +200,40 @@ const char *ring_format_flaw(const struct ring_flaw *flaw, char *buffer, size_t 
         break;
     case RING_FLAW_REQUEST:
         snprintf(buffer, buffer_size,
-                 "there is no plan for these groups: each must exist, be named once and have a "
-                 "weight of at least 1, and there must be no more groups than vnodes");
+                 "there is no plan for these shards: each must exist, be named once and have a "
+                 "weight of at least 1, and there must be no more shards than vnodes");
         break;
     case RING_FLAW_OWNER:
-        snprintf(buffer, buffer_size, "vnode %u belongs to group %u, which does not exist",
+        snprintf(buffer, buffer_size, "vnode %u belongs to shard %u, which does not exist",
                  flaw->vnode, flaw->group);
         break;
     case RING_FLAW_TARGET:
-        snprintf(buffer, buffer_size, "vnode %u would go to group %u, which does not exist",
+        snprintf(buffer, buffer_size, "vnode %u would go to shard %u, which does not exist",
                  flaw->vnode, flaw->group);
         break;
     case RING_FLAW_LEAVING:
-        snprintf(buffer, buffer_size, "vnode %u would be in group %u, which should own nothing",
+        snprintf(buffer, buffer_size, "vnode %u would be in shard %u, which should own nothing",
                  flaw->vnode, flaw->group);
         break;
     case RING_FLAW_SHARE:
         snprintf(buffer, buffer_size,
-                 "group %u would own %u vnodes; by its weight it should own %u%s", flaw->group,
+                 "shard %u would own %u vnodes; by its weight it should own %u%s", flaw->group,
                  flaw->count, flaw->least, flaw->exact ? "" : " or one more");
         break;
     case RING_FLAW_EXCHANGE:
         snprintf(buffer, buffer_size,
-                 "group %u would give vnodes away and get others, which is more moves than needed",
+                 "shard %u would give vnodes away and get others, which is more moves than needed",
                  flaw->group);
         break;
     case RING_FLAW_ROUNDING:
         snprintf(buffer, buffer_size,
-                 "group %u would get a vnode that group %u could keep, which is a move more than "
+                 "shard %u would get a vnode that shard %u could keep, which is a move more than "
                  "needed",
                  flaw->group, flaw->other);
         break;
     case RING_FLAW_REDIRECTED:
         snprintf(buffer, buffer_size,
-                 "vnode %u is on its way to group %u and would be stopped, while another one would "
+                 "vnode %u is on its way to shard %u and would be stopped, while another one would "
                  "begin to go there",
                  flaw->vnode, flaw->group);
         break;

@@ -15,9 +15,9 @@ static bool has_unfit_voter(const struct node_core *node, const struct cluster_m
         group->closing)
         return false;
     const struct node_replica *replica = node_find_replica(node, group->id);
-    return replica == NULL || replica->state != NODE_REPLICA_RUNNING || replica->trouble != NULL ||
-           replica->is_damaged || node_rebuild(replica)->is_needed ||
-           node_replica_is_lost(node, group);
+    return replica == NULL || replica->state != NODE_REPLICA_RUNNING ||
+           replica->trouble != WIRE_TROUBLE_NONE || replica->is_damaged ||
+           node_rebuild(replica)->is_needed || node_replica_is_lost(node, group);
 }
 
 static bool has_trouble(const struct node_core *node, const struct node_health *health)

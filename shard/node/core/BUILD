@@ -30,6 +30,7 @@ cc_library(
         "//lib/wire:body",
         "//lib/wire:envelope",
         "//lib/wire:publisher",
+        "//lib/wire:troubles",
         "//ring/cluster",
         "//shard/group",
         "//shard/leader",

@@ -67,12 +67,12 @@ void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__P
     struct node_replica *replica = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
     if (replica == NULL || replica->state != NODE_REPLICA_RUNNING || replica->is_stopped) {
         node_send_result(node, route, place->id, TORC_NOT_LEADER,
-                         "this node has no replica of the placement group", 0);
+                         "this node has no replica of shard 0", 0);
         return;
     }
     const char *refusal = recovery_refusal(node, place);
     if (!node_serves(node) && place->change_case != TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
-        refusal = SHARD_UPGRADE_TEXT;
+        refusal = WIRE_UPGRADE_TEXT;
     if (refusal == NULL)
         refusal = users_refusal(node, place);
     if (refusal != NULL && shard_placement_leader_node(replica->placement) == node->config.id) {

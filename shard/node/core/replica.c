@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "lib/base/advice.h"
 #include "lib/base/assert.h"
 #include "lib/base/search.h"
 #include "shard/node/core/core.h"
@@ -68,22 +67,23 @@ void node_replica_enter(struct node_replica *replica, enum node_replica_state st
 
 /* ---- Troubles ---- */
 
-void node_set_trouble(struct node_core *node, struct node_replica *replica, const char *text)
+void node_set_trouble(struct node_core *node, struct node_replica *replica,
+                      enum wire_trouble trouble)
 {
     if (replica->trouble_stays)
         return;
-    replica->trouble = text;
+    replica->trouble = trouble;
     replica->trouble_since_ms = node->wall_ms;
     replica->trouble_stays = true;
 }
 
 void node_set_passing_trouble(struct node_core *node, struct node_replica *replica,
-                              const char *text)
+                              enum wire_trouble trouble)
 {
-    if (replica->trouble_stays || replica->trouble == text)
+    if (replica->trouble_stays || replica->trouble == trouble)
         return;
-    replica->trouble = text;
-    replica->trouble_since_ms = text == NULL ? 0 : node->wall_ms;
+    replica->trouble = trouble;
+    replica->trouble_since_ms = trouble == WIRE_TROUBLE_NONE ? 0 : node->wall_ms;
 }
 
 void node_mark_damaged(struct node_core *node, uint32_t group)
@@ -91,9 +91,7 @@ void node_mark_damaged(struct node_core *node, uint32_t group)
     struct node_replica *replica = node_find_replica(node, group);
     if (replica == NULL || replica->state != NODE_REPLICA_RUNNING || replica->trouble_stays)
         return;
-    node_set_trouble(node, replica,
-                     "its rows are damaged: they do not read back as they were written, and it "
-                     "serves no client; " BASE_ADVICE_REPLICA);
+    node_set_trouble(node, replica, WIRE_TROUBLE_ROWS_DAMAGED);
     replica->is_damaged = true;
     node->counters.damaged++;
     node->counters.damaged_group = group;
@@ -103,9 +101,7 @@ void node_set_stopped(struct node_core *node, struct node_replica *replica, bool
 {
     replica->is_stopped = is_stopped;
     node_set_passing_trouble(node, replica,
-                             is_stopped ? "`torc-admin recover` has stopped it: the recovery makes "
-                                          "it the only voter of its shard, or replaces it"
-                                        : NULL);
+                             is_stopped ? WIRE_TROUBLE_STOPPED_BY_RECOVERY : WIRE_TROUBLE_NONE);
     node_wake_replica(replica);
 }
 

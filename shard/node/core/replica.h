@@ -33,6 +33,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/wire/troubles.h"
 #include "ring/cluster/codec.h"
 #include "shard/group/group.h"
 #include "shard/leader/service.h"
@@ -78,7 +79,7 @@ struct node_replica {
     struct shard_service *service;     /* NULL until a data group's replica runs. */
     struct shard_placement *placement; /* NULL until the placement group's replica runs. */
 
-    const char *trouble;       /* Why it does not vote or apply; static text; NULL: it does. */
+    enum wire_trouble trouble; /* Why it does not vote or apply. */
     uint64_t trouble_since_ms; /* Unix time. */
     bool trouble_stays;        /* Until the process ends. */
     bool is_damaged;           /* Its rows do not match their sums. It votes, but serves nobody. */
@@ -135,11 +136,12 @@ bool node_replica_info(const struct node_core *node, uint32_t group,
 uint64_t node_replica_flushed(const struct node_replica *replica);
 
 /* Notes for the status why the replica does not vote or apply until the process ends. The first
- * reason stays. `text` must be static. */
-void node_set_trouble(struct node_core *node, struct node_replica *replica, const char *text);
-/* The same for a reason that may end by itself. NULL: there is none now. */
+ * reason stays. */
+void node_set_trouble(struct node_core *node, struct node_replica *replica,
+                      enum wire_trouble trouble);
+/* The same for a reason that may end by itself. WIRE_TROUBLE_NONE: there is none now. */
 void node_set_passing_trouble(struct node_core *node, struct node_replica *replica,
-                              const char *text);
+                              enum wire_trouble trouble);
 /* Takes the replica of the group out of service, because its rows do not match their sums. */
 void node_mark_damaged(struct node_core *node, uint32_t group);
 

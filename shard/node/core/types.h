@@ -10,6 +10,7 @@
 #include "lib/access/roles.h"
 #include "lib/base/advice.h"
 #include "lib/base/bytes.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 #include "shard/group/group.h"
 #include "shard/settings/list.h"
@@ -65,11 +66,6 @@ struct shard_node_config {
     "recover`, so it never takes part again; nothing was deleted, and this data directory may "    \
     "have writes that the cluster has lost; to use this machine again, format a new directory, "   \
     "and run `torc-admin node add ADDRESS`"
-
-/* Why a node with a map of an old feature level does not serve (gates.c). */
-#define SHARD_UPGRADE_TEXT                                                                         \
-    "this version serves no client at the cluster's feature level: start it on all nodes, and "    \
-    "run `torc-admin upgrade`"
 
 /* Why a node ends whose handshake has failed. */
 #define SHARD_OLDER_COPY_TEXT                                                                      \

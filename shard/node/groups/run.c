@@ -1,10 +1,8 @@
 /*
  * Starts the consensus and the state of a replica, runs their turns, and ends them.
  */
-#include "lib/base/advice.h"
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
-#include "lib/base/troubles.h"
 #include "ring/cluster/recovery.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/node/groups/groups_int.h"
@@ -152,9 +150,7 @@ enum torc_status node_start_replica(struct node_groups *groups, struct node_repl
     if (status != TORC_OK)
         return status;
     if (whole.amnesiac)
-        node_set_trouble(node, replica,
-                         BASE_TROUBLE_LOG_DAMAGED
-                         ": it never votes again under this replica id; " BASE_ADVICE_REPLICA);
+        node_set_trouble(node, replica, WIRE_TROUBLE_LOG_DAMAGED);
     node_replica_enter(replica, whole.installing ? NODE_REPLICA_INSTALLING : NODE_REPLICA_RUNNING);
     node_wake_replica(replica);
     return TORC_OK;
@@ -241,9 +237,7 @@ static void step(struct node_core *node, struct node_replica *replica)
         return;
     }
     lead(node, replica); /* Gives up what is pending. */
-    node_set_trouble(
-        node, replica,
-        "its state or a chosen entry does not decode: it has stopped; " BASE_ADVICE_REPLICA);
+    node_set_trouble(node, replica, WIRE_TROUBLE_ENTRY_UNREADABLE);
 }
 
 static void take_access(struct node_core *node, const struct shard_placement *placement)
@@ -360,8 +354,7 @@ void node_take_installed_state(struct node_core *node, struct node_replica *repl
                                const struct snapshot_start *start)
 {
     if (open_state(node, replica) != TORC_OK) {
-        node_set_trouble(node, replica,
-                         "its snapshot does not decode: it has stopped; " BASE_ADVICE_REPLICA);
+        node_set_trouble(node, replica, WIRE_TROUBLE_SNAPSHOT_UNREADABLE);
         return;
     }
     node_tell_replica(
@@ -425,8 +418,7 @@ void node_restart_replica(struct node_core *node, struct node_replica *replica, 
         node_replica_enter(replica, NODE_REPLICA_RUNNING);
     } else {
         shard_group_end(replica->consensus);
-        node_set_trouble(node, replica,
-                         "its state does not decode: it has stopped; " BASE_ADVICE_REPLICA);
+        node_set_trouble(node, replica, WIRE_TROUBLE_STATE_UNREADABLE);
     }
     node_wake_replica(replica);
 }

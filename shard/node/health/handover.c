@@ -80,7 +80,7 @@ void node_handle_transfer(struct node_core *node, uint64_t route, const Torc__Wi
     const Torc__Wire__TransferLeaders *transfer = place->transfer_leaders;
     if (transfer->n_groups != transfer->n_nodes) {
         node_send_result(node, route, place->id, TORC_INVALID,
-                         "there must be one node for each group", 0);
+                         "there must be one node for each shard", 0);
         return;
     }
     node_balance_pin(node, transfer);
@@ -95,8 +95,8 @@ void node_handle_transfer(struct node_core *node, uint64_t route, const Torc__Wi
             result = status;
     }
     const char *text = result == TORC_NOT_FOUND
-                           ? "the group has no other voter there that answers its leader"
+                           ? "the shard has no other voter there that answers its leader"
                        : result == TORC_CONDITION ? "the voter there has to catch up first"
-                                                  : "this node does not lead the group";
+                                                  : "this node does not lead the shard";
     node_send_result(node, route, place->id, result, result == TORC_OK ? "" : text, 0);
 }

@@ -292,7 +292,7 @@ static void take_mark(struct node_lifecycle *lifecycle, struct node_replica *rep
         return;
     }
     node_replica_enter(replica, NODE_REPLICA_LOST);
-    node_set_trouble(node, replica, node_lost_text());
+    node_set_trouble(node, replica, WIRE_TROUBLE_DATA_LOST);
 }
 
 /* Until its handshake has passed, a node may run on an older copy of its disk. The record of a birth would then be on

@@ -58,9 +58,9 @@ static const char *init_flaw(const struct node_core *node, const struct cluster_
     if (memcmp(&map->cluster, &node->config.cluster, sizeof(map->cluster)) != 0)
         return "the map is of another cluster than this node was formatted for";
     if (map->version != 1)
-        return "a first map has version 1";
+        return "an initial configuration has version 1";
     if (map->access_version > 0)
-        return "a first map names no access record";
+        return "an initial configuration names no access record";
     if (self == NULL)
         return "the map does not name this node";
     if (memcmp(&self->storage, &node->config.storage, sizeof(self->storage)) != 0)

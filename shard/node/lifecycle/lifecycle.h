@@ -52,8 +52,6 @@ void node_births_retry_by(struct node_lifecycle *lifecycle, uint64_t at_ms);
 /* lost.c */
 /* Whether the map has a replica of the group here that never votes again. */
 bool node_replica_is_lost(const struct node_core *node, const struct cluster_map_group *group);
-/* Returns a static text that says why a used replica without data here is not built. */
-const char *node_lost_text(void);
 
 /* publish.c */
 /* Tells the placement group which vnodes the groups led here own, until the map has them. */

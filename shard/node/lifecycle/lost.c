@@ -1,15 +1,7 @@
 /*
  * Says which replicas of the map are lost on this node, and so never vote again.
  */
-#include "lib/base/advice.h"
-#include "lib/base/troubles.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
-
-const char *node_lost_text(void)
-{
-    return BASE_TROUBLE_LOST " and has no data here: it never votes again under this replica "
-                             "id; " BASE_ADVICE_REPLICA;
-}
 
 bool node_is_made_by_init(const struct cluster_map_group *group)
 {

@@ -45,13 +45,13 @@ static struct obstacle check_replica(const struct node_core *node,
     if (replica->state == NODE_REPLICA_UNMARKED)
         return none;
     if (replica->state == NODE_REPLICA_LOST)
-        return (struct obstacle){TORC_DAMAGED, replica->group, replica->trouble};
+        return (struct obstacle){TORC_DAMAGED, replica->group, wire_trouble_text(replica->trouble)};
     if (replica->state != NODE_REPLICA_RUNNING)
         return (struct obstacle){TORC_BUSY, replica->group, "a replica is being built"};
     if (replica->group == CLUSTER_PLACEMENT_GROUP)
         return none; /* Clients write nothing there. */
-    if (replica->trouble != NULL)
-        return (struct obstacle){TORC_DAMAGED, replica->group, replica->trouble};
+    if (replica->trouble != WIRE_TROUBLE_NONE)
+        return (struct obstacle){TORC_DAMAGED, replica->group, wire_trouble_text(replica->trouble)};
     if (has_client_entries(replica->consensus) || !shard_untouched_state(node->kv, replica->group))
         return (struct obstacle){TORC_EXISTS, replica->group, "clients have written to it"};
     return none;
@@ -122,7 +122,7 @@ void node_handle_renewal(struct node_lifecycle *lifecycle, uint64_t route,
     struct obstacle found = find_obstacle(node);
     bool retire = renewal->step == TORC__WIRE__RENEWAL_STEP__RETIRE;
     if (retire && node->map.version > 0 && renewal->birth != node_cluster_birth(node).hash)
-        found = (struct obstacle){TORC_STALE, 0, "it has another first map by now"};
+        found = (struct obstacle){TORC_STALE, 0, "it has another initial configuration by now"};
     if (retire && found.status == TORC_OK && node->map.version > 0) {
         lifecycle->renewal.wanted = true;
         lifecycle->renewal.route = route;
@@ -132,7 +132,7 @@ void node_handle_renewal(struct node_lifecycle *lifecycle, uint64_t route,
     /* Only a node that has given up its map may be reset, and such a node runs
      * shard/driver/refusal.c. */
     if (renewal->step == TORC__WIRE__RENEWAL_STEP__RESET && node->map.version > 0)
-        found = (struct obstacle){TORC_STALE, 0, "it has not given up its first map"};
+        found = (struct obstacle){TORC_STALE, 0, "it has not given up its initial configuration"};
     /* All nodes of the old map have given it up. So the node that once spoke to this one is in no
      * cluster any more, and does not stand against another first map. */
     if (renewal->step == TORC__WIRE__RENEWAL_STEP__RESET && found.status == TORC_OK)

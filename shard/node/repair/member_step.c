@@ -149,7 +149,7 @@ static void advance(const struct shard_member_facts *facts,
     if (replica->fate != CLUSTER_STAYS) {
         /* The map may answer with a successor, which has to vote before the group gives up another copy. */
         if (member == NULL)
-            step->obstacle = "the placement group has not taken the last change yet";
+            step->obstacle = "shard 0 has not taken the last change yet";
     } else if (member == NULL) {
         if (replica->used && facts->members->count < CONSENSUS_MEMBERS_MAX)
             add_learner(step, replica);

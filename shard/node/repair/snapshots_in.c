@@ -5,7 +5,6 @@
  * Few replicas receive at once: so the first ones vote early, and memory for chunks stays bounded.
  */
 #include "lib/base/assert.h"
-#include "lib/base/troubles.h"
 #include "ring/plan/nodes/repair.h"
 #include "shard/node/repair/repair_int.h"
 
@@ -55,23 +54,23 @@ static bool needs_snapshot(const struct node_core *node, const struct node_repli
     return info.installing || (info.behind_compaction && info.contradicted_by == 0);
 }
 
-/* Returns what keeps the replica from voting or applying now, and may end by itself; or NULL. */
-static const char *passing_trouble(const struct node_core *node, const struct node_replica *replica,
-                                   const struct consensus_info *info)
+/* Returns what keeps the replica from voting or applying now, and may end by itself. */
+static enum wire_trouble passing_trouble(const struct node_core *node,
+                                         const struct node_replica *replica,
+                                         const struct consensus_info *info)
 {
     /* Otherwise the tools of the old version would count the replica as healthy, and let a second node stop. */
     if (node_awaits_upgrade(node) && !node_runs_group(node, replica->group))
-        return SHARD_UPGRADE_TEXT;
+        return WIRE_TROUBLE_AWAITS_UPGRADE;
     if (info->contradicted_by != 0 && (info->leader == 0 || info->behind_compaction))
-        return "another replica contradicts its decided entries: it keeps its data, and applies "
-               "nothing (see docs/run/repair.md)";
+        return WIRE_TROUBLE_CONTRADICTED;
     if (node_rebuild(replica)->is_needed && replica->repair->room.missing > 0)
-        return "it needs a snapshot, and waits until its disk has room";
+        return WIRE_TROUBLE_NO_ROOM_FOR_SNAPSHOT;
     if (node_rebuild(replica)->is_needed)
-        return "it is being rebuilt from a snapshot";
+        return WIRE_TROUBLE_BEING_REBUILT;
     if (shard_group_stall(replica->consensus) == TORC_FULL)
-        return BASE_TROUBLE_NO_ROOM " for its state: it applies nothing until there is some";
-    return NULL;
+        return WIRE_TROUBLE_NO_ROOM_FOR_STATE;
+    return WIRE_TROUBLE_NONE;
 }
 
 void node_repair_replica_ran(struct node_repair *repair, struct node_replica *replica,

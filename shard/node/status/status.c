@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/base/troubles.h"
 #include "lib/base/version.h"
 #include "lib/monitor/failures.h"
 #include "shard/leader/moves.h"
@@ -159,34 +158,17 @@ static void free_moves(const struct node_core *node, const struct status_moves *
 
 /* ---- Replicas ---- */
 
-static const char is_built[] = "it is being built";
-
-/* Returns why clients of this leader notice a fault although it serves, or NULL. */
-static const char *leader_trouble(const struct node_replica *replica)
+static enum wire_trouble trouble_of(const struct node_replica *replica)
 {
-    if (replica->service == NULL || !shard_service_leads(replica->service) ||
-        shard_service_shortage(replica->service)->node == 0)
-        return NULL;
-    return BASE_TROUBLE_REFUSES_WRITES " that add data, because disks are nearly full";
-}
-
-/*
- * Describes a replica that the map has on this node, but that does not run here. Returns why: its
- * data is lost, or it is being built. Returns NULL if the replica is there, or belongs to other
- * nodes.
- */
-static const char *lost_replica(const struct node_core *node, uint32_t at,
-                                Torc__Wire__ReplicaStatus *status)
-{
-    const struct cluster_map_group *group = &node->map.groups[at];
-    const struct cluster_map_replica *here = cluster_map_replica_on(group, node->config.id);
-    const struct node_replica *replica = node_find_replica(node, group->id);
-    if (here == NULL || replica != NULL)
-        return NULL;
-    status->group = group->id;
-    status->replica = here->id;
-    status->lost = node_replica_is_lost(node, group);
-    return status->lost ? node_lost_text() : is_built;
+    if (replica->trouble != WIRE_TROUBLE_NONE)
+        return replica->trouble;
+    if (replica->state != NODE_REPLICA_RUNNING)
+        return WIRE_TROUBLE_BEING_BUILT;
+    /* Clients of this leader notice a fault, although it serves. */
+    if (replica->service != NULL && shard_service_leads(replica->service) &&
+        shard_service_shortage(replica->service)->node != 0)
+        return WIRE_TROUBLE_REFUSES_WRITES;
+    return WIRE_TROUBLE_NONE;
 }
 
 struct status_message {
@@ -227,29 +209,26 @@ static void fill_replicas(const struct node_core *node, struct status_message *m
             node_status_of_locks(node, replica, status);
             fill_moves(node, replica, &message->moves[message->count], status);
         }
-        const char *leading = leader_trouble(replica);
-        if (replica->trouble != NULL) {
-            status->trouble = (char *)(uintptr_t)replica->trouble;
-            status->trouble_since_ms = replica->trouble_since_ms;
-        } else if (replica->state != NODE_REPLICA_RUNNING) {
-            status->trouble = (char *)(uintptr_t)is_built;
-        } else if (leading != NULL) {
-            status->trouble = (char *)(uintptr_t)leading;
-        }
+        WIRE_TROUBLE_SET(status, trouble_of(replica));
+        status->trouble_since_ms = replica->trouble_since_ms;
         message->count++;
     }
 }
 
+/* Adds the replicas that the map has on this node, but that do not run here: their data is lost, or they are being built. */
 static void fill_lost_replicas(const struct node_core *node, struct status_message *message)
 {
     for (uint32_t g = 0; g < node->map.group_count && message->count < message->capacity; g++) {
-        Torc__Wire__ReplicaStatus *status = &message->list[message->count];
-        torc__wire__replica_status__init(status);
-        const char *trouble = lost_replica(node, g, status);
-        if (trouble == NULL)
+        const struct cluster_map_group *group = &node->map.groups[g];
+        const struct cluster_map_replica *here = cluster_map_replica_on(group, node->config.id);
+        if (here == NULL || node_find_replica(node, group->id) != NULL)
             continue;
-        status->trouble = (char *)(uintptr_t)trouble;
-        message->count++;
+        Torc__Wire__ReplicaStatus *status = &message->list[message->count++];
+        torc__wire__replica_status__init(status);
+        status->group = group->id;
+        status->replica = here->id;
+        status->lost = node_replica_is_lost(node, group);
+        WIRE_TROUBLE_SET(status, status->lost ? WIRE_TROUBLE_DATA_LOST : WIRE_TROUBLE_BEING_BUILT);
     }
 }
 

@@ -1,7 +1,6 @@
 /*
  * The parts of a node's status that are about rebuilds, members and peers.
  */
-#include "lib/base/troubles.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/node/health/links.h"
 #include "shard/node/status/status_int.h"
@@ -38,11 +37,9 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
                           Torc__Wire__StatusReply *reply)
 {
     const struct node_core *node = facts->node;
-    static const char removed[] =
-        BASE_TROUBLE_REMOVED " from the cluster: stop it, and delete its data directory";
     reply->replace_after_ms = node->config.replace_after_ms;
     if (node->map.version > 0 && cluster_map_find_node(&node->map, node->config.id) == NULL) {
-        reply->trouble = (char *)(uintptr_t)removed;
+        WIRE_TROUBLE_SET(reply, WIRE_TROUBLE_REMOVED);
         return;
     }
     if (!node_serves(node))

@@ -63,7 +63,7 @@ struct node_status_rows *node_status_rows_new(const struct node_core *node,
     const struct node_replica *replica = node_find_replica(node, request->group);
     unsigned vnode_bits = shard_machine_vnode_bits(machine);
     struct base_bytes after = base_bytes_of(request->after.data, request->after.len);
-    if (replica->trouble != NULL || shard_group_is_stalled(replica->consensus) ||
+    if (replica->trouble != WIRE_TROUBLE_NONE || shard_group_is_stalled(replica->consensus) ||
         request->vnode >> vnode_bits != 0 ||
         (after.size > 0 && ring_vnode(ring_token(after, vnode_bits), vnode_bits) != request->vnode))
         return NULL;

@@ -214,10 +214,10 @@ static void print_events(void)
 static void print_problems(void)
 {
     static const struct {
-        const char *code, *meaning, *advice, *page, *title;
+        const char *code, *meaning, *advice, *page, *link;
     } problems[] = {
-#define PROBLEM(name, code, meaning, advice, page, title)                                          \
-    {#code, (meaning), (advice), (page), (title)},
+#define PROBLEM(name, code, severity, subject, title, meaning, advice, page, link, ...)            \
+    {#code, (meaning), (advice), (page), (link)},
 #include "admin/inspect/status/problems.def"
 #undef PROBLEM
     };
@@ -229,7 +229,7 @@ static void print_problems(void)
          "[Monitoring](../run/monitoring.md#problems) says more.");
     for (size_t i = 0; i < COUNT(problems); i++)
         printf("\n## %s\n\n%s\n\n**What to do:** %s See [%s](%s).\n", problems[i].code,
-               problems[i].meaning, problems[i].advice, problems[i].title, problems[i].page);
+               problems[i].meaning, problems[i].advice, problems[i].link, problems[i].page);
 }
 
 /* ---- Metrics ---- */

@@ -76,8 +76,11 @@ static void node_make(uint32_t at)
     reply->uptime_ms = 7200000;
     reply->replicas = replicas[at];
     reply->routers = &table;
-    site.status.nodes[at] = (struct admin_status_node){
-        .address = addresses[at], .id = at + 1, .reason = "does not answer", .reply = reply};
+    site.status.nodes[at] = (struct admin_status_node){.address = addresses[at],
+                                                       .id = at + 1,
+                                                       .reason = "does not answer",
+                                                       .failure = ADMIN_FAILURE_SILENT,
+                                                       .reply = reply};
 }
 
 static void group_make(uint32_t g, uint32_t count)

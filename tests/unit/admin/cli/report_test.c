@@ -104,17 +104,15 @@ Test(report, waits_are_at_least_as_long)
     cr_assert_geq(admin_now_ms(), before_ms + 30);
 }
 
-/* People read "shard". --json gets the text that scripts match. The operator's own words stay. */
-Test(report, only_people_get_other_words, .init = cr_redirect_stderr)
+Test(report, people_and_programs_get_the_same_words, .init = cr_redirect_stderr)
 {
     admin_cluster_option_add("--dir", "my group 1");
-    expect_print("group 2 has no leader", "shard 2 has no leader");
-    admin_fail("group %d has no leader; see `torc-admin status`", 2);
+    admin_fail("cannot read group %d; see `torc-admin status`", 2);
     cr_assert_str_eq(admin_said(),
-                     "group 2 has no leader; see `torc-admin status --dir 'my group 1'`");
+                     "cannot read group 2; see `torc-admin status --dir 'my group 1'`");
     fflush(stderr);
     cr_assert_stderr_eq_str(
-        "torc-admin: shard 2 has no leader; see `torc-admin status --dir 'my group 1'`\n");
+        "torc-admin: cannot read group 2; see `torc-admin status --dir 'my group 1'`\n");
 }
 
 /* The exit statuses of the two kinds of failure differ. */

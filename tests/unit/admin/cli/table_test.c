@@ -1,3 +1,4 @@
+#include "admin/cli/report.h"
 #include "admin/cli/table.h"
 
 #include <criterion/criterion.h>
@@ -32,13 +33,14 @@ Test(table, a_table_without_rows_prints_nothing)
     cr_assert_str_empty(printed(&table));
 }
 
-Test(table, only_messages_are_reworded)
+Test(table, only_the_commands_of_messages_are_completed)
 {
+    admin_cluster_option_add("--dir", "x");
     for (int has_messages = 0; has_messages <= 1; has_messages++) {
         struct admin_table table = admin_table("text");
         table.has_messages = has_messages;
-        admin_table_row(&table, "in group 3");
-        cr_assert_str_eq(printed(&table),
-                         has_messages ? "text\nin shard 3\n" : "text\nin group 3\n");
+        admin_table_row(&table, "`torc-admin hot`");
+        cr_assert_str_eq(printed(&table), has_messages ? "text\n`torc-admin hot --dir x`\n"
+                                                       : "text\n`torc-admin hot`\n");
     }
 }

@@ -35,6 +35,7 @@ Test(machines, a_machine_is_down_when_nothing_there_answers)
     site.routers[2].state = WIRE_ROUTER_STOPPED;
     SAYS("'state':'down','nodes':[3,7],'nodes_up':0,'routers':[]");
     site.status.nodes[2].reason = net_refusal_text(NET_REFUSAL_STRANGER);
+    site.status.nodes[2].failure = ADMIN_FAILURE_STRANGER;
     SAYS("'db3','zone':'c','state':'partial'");
 }
 
@@ -56,8 +57,8 @@ Test(machines, a_stray_address_is_no_machine_and_a_node_that_has_moved_counts_on
 {
     site_make(3, 1, 3);
     site_stop_node(3);
-    site.status.nodes[site.status.count++] =
-        (struct admin_status_node){.address = "tcp://gone:7401", .reason = "does not answer"};
+    site.status.nodes[site.status.count++] = (struct admin_status_node){
+        .address = "tcp://gone:7401", .reason = "does not answer", .failure = ADMIN_FAILURE_SILENT};
     site.status.nodes[site.status.count++] =
         (struct admin_status_node){.address = "tcp://new:7401", .reply = &site.replies[2]};
     cr_assert_null(strstr(shown(), "gone"));

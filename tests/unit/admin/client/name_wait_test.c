@@ -8,12 +8,11 @@
 /* A wrong key stays wrong, and neither an IP address nor localhost leads elsewhere later. */
 Test(name_wait, only_silence_behind_a_name_may_be_cured)
 {
-    cr_assert(admin_name_may_cure("tcp://db1:7401", "does not answer"));
-    cr_assert_not(admin_name_may_cure("tcp://db1:7401", NULL));
-    cr_assert_not(admin_name_may_cure("tcp://db1:7401", net_refusal_text(NET_REFUSAL_STRANGER)));
-    cr_assert_not(admin_name_may_cure("tcp://10.0.0.1:7401", "does not answer"));
-    cr_assert_not(admin_name_may_cure("tcp://[::1]:7401", "does not answer"));
-    cr_assert_not(admin_name_may_cure("tcp://localhost:7401", "does not answer"));
+    cr_assert(admin_name_may_cure("tcp://db1:7401", ADMIN_FAILURE_SILENT));
+    cr_assert_not(admin_name_may_cure("tcp://db1:7401", ADMIN_FAILURE_STRANGER));
+    cr_assert_not(admin_name_may_cure("tcp://10.0.0.1:7401", ADMIN_FAILURE_SILENT));
+    cr_assert_not(admin_name_may_cure("tcp://[::1]:7401", ADMIN_FAILURE_SILENT));
+    cr_assert_not(admin_name_may_cure("tcp://localhost:7401", ADMIN_FAILURE_SILENT));
     cr_assert_not(admin_name_may_change(""));
 }
 

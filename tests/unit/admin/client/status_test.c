@@ -26,9 +26,9 @@ Test(status, a_leader_that_does_not_serve_is_none, .init = set_up)
     lead(0, 0, 2);
     lead(2, 1, 2);
     replicas[2][1].serving = 0;
-    cr_assert_str_eq(admin_status_flaw(&status, 1).text, "group 1 has no leader that serves");
+    cr_assert_str_eq(admin_status_flaw(&status, 1).text, "shard 1 has no leader that serves");
     replicas[2][1].serving = 1;
-    cr_assert_str_eq(admin_status_flaw(&status, 2).text, "group 2 has no leader that serves");
+    cr_assert_str_eq(admin_status_flaw(&status, 2).text, "shard 2 has no leader that serves");
 }
 
 /* If two replicas claim to lead, the one with the higher generation does. */
@@ -52,8 +52,8 @@ Test(status, a_flaw_names_the_troubles, .init = set_up)
     replicas[2][1].trouble = trouble;
     cr_assert_str_eq(
         admin_status_flaw(&status, 1).text,
-        "group 1 has no leader that serves; the node at tcp://127.0.0.1:7380 has no map "
-        "yet; the node at tcp://127.0.0.1:7380 does not answer; node 3, group 1: needs "
+        "shard 1 has no leader that serves; the node at tcp://127.0.0.1:7380 has no map "
+        "yet; the node at tcp://127.0.0.1:7380 does not answer; node 3, shard 1: needs "
         "rebuild");
 }
 
@@ -83,7 +83,7 @@ Test(status, removed_groups_are_left_out, .init = set_up)
     lead(0, 0, 2);
     cr_assert_eq(admin_status_group_after(&status, 0), 2);
     cr_assert_eq(admin_status_group_after(&status, 2), UINT32_MAX);
-    cr_assert_str_eq(admin_status_flaw(&status, 2).text, "group 2 has no leader that serves");
+    cr_assert_str_eq(admin_status_flaw(&status, 2).text, "shard 2 has no leader that serves");
     map.group_count = 1;
     cr_assert_str_empty(admin_status_flaw(&status, 2).text);
 }

@@ -90,11 +90,6 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "wording_test",
-    deps = ["//lib/base:wording"],
-)
-
-torc_unit_test(
     name = "scheduling_test",
     deps = ["//lib/base:scheduling"],
 )

@@ -626,7 +626,7 @@ Test(node, a_used_replica_without_data_stays_away)
     cr_assert_eq(status->n_replicas, 2);
     cr_assert_eq(status->replicas[0]->group + status->replicas[1]->group, 0 + 1);
     for (size_t i = 0; i < status->n_replicas; i++) {
-        cr_assert_not_null(strstr(status->replicas[i]->trouble, "replica replace"));
+        cr_assert(status->replicas[i]->lost && status->replicas[i]->trouble_code != 0);
     }
     trio_free(trio);
 }
@@ -651,7 +651,7 @@ Test(node, a_damaged_replica_record_costs_one_replica)
     cr_assert_eq(status->n_replicas, 3);
     for (size_t i = 0; i < status->n_replicas; i++) {
         const Torc__Wire__ReplicaStatus *replica = status->replicas[i];
-        cr_assert_eq(strstr(replica->trouble, "replica replace") != NULL, replica->group != 2);
+        cr_assert_eq(replica->lost && replica->trouble_code != 0, replica->group != 2);
     }
     trio_free(trio);
 }

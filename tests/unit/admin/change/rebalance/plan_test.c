@@ -123,7 +123,7 @@ Test(plan, impossible_plans_are_refused)
                      "every shard has the weight 0; at least one must keep the data");
     owners[3] = 9;
     cr_assert_str_eq(admin_plan_make(&map, &no_wish, facts, &plan, text),
-                     "vnode 3 belongs to group 9, which does not exist");
+                     "vnode 3 belongs to shard 9, which does not exist");
 }
 
 static struct cluster_vnode_usage used[VNODES];

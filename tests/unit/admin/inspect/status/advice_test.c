@@ -5,8 +5,7 @@
 
 #include "admin/client/keys.h"
 #include "admin/inspect/status/health.h"
-#include "lib/base/advice.h"
-#include "lib/base/troubles.h"
+#include "lib/wire/troubles.h"
 #include "tests/unit/admin/site.h"
 
 static struct admin_text text;
@@ -103,7 +102,8 @@ Test(advice, the_command_in_the_trouble_of_a_replica_gets_its_numbers)
 {
     static struct admin_health health;
     site_make(3, 1, 3);
-    site_replica(3, 1)->trouble = BASE_TROUBLE_LOST "; " BASE_ADVICE_REPLICA;
+    site_replica(3, 1)->lost = true;
+    WIRE_TROUBLE_SET(site_replica(3, 1), WIRE_TROUBLE_DATA_LOST);
     admin_health_judge(&site.status, &health);
     cr_assert_not_null(strstr(health.problems[0].text, "; `torc-admin replica replace 1 3` gives"),
                        "%s", health.problems[0].text);

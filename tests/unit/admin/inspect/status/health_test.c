@@ -5,6 +5,7 @@
 
 #include "admin/cli/text.h"
 #include "lib/base/version.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/order_codec.h"
 
@@ -61,6 +62,7 @@ static void silence(uint32_t node)
 {
     status.nodes[node - 1].reply = NULL;
     status.nodes[node - 1].reason = "does not answer";
+    status.nodes[node - 1].failure = ADMIN_FAILURE_SILENT;
     status.nodes[node - 1].id = node;
 }
 
@@ -130,13 +132,14 @@ Test(health, silent_node_degrades, .init = set_up)
 /* The seeds of a profile keep the address of a machine that was removed. */
 Test(health, an_address_that_the_map_lacks_is_only_noted, .init = set_up)
 {
-    status.nodes[status.count++] =
-        (struct admin_status_node){.address = "tcp://gone:7380", .reason = "does not answer"};
+    status.nodes[status.count++] = (struct admin_status_node){
+        .address = "tcp://gone:7380", .reason = "does not answer", .failure = ADMIN_FAILURE_SILENT};
     admin_health_judge(&status, &health);
     cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
     cr_assert_not_null(strstr(health.notes[0], "tcp://gone:7380 is no node of the cluster"));
     /* The machine may even run again, with the keys from before a rotation. */
     status.nodes[NODES].reason = net_refusal_text(NET_REFUSAL_CLOSED);
+    status.nodes[NODES].failure = ADMIN_FAILURE_CLOSED;
     admin_health_judge(&status, &health);
     cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
 }
@@ -155,6 +158,7 @@ Test(health, a_wiped_node_is_recognised_without_the_cluster_key, .init = set_up)
     map_nodes(NODES);
     silence(3);
     status.nodes[2].reason = net_refusal_text(NET_REFUSAL_STRANGER);
+    status.nodes[2].failure = ADMIN_FAILURE_STRANGER;
     expect_advice("`torc-admin replace 3 --with tcp://127.0.0.1:7380`");
     silence(1);
     expect_advice("`torc-admin recover --lost 1,3`");
@@ -232,7 +236,7 @@ Test(health, group_without_majority_is_unavailable, .init = set_up)
     cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
     cr_assert_eq(health.count, 3);
     cr_assert_str_eq(health.problems[0].text,
-                     "group 0 has no leader that serves: 2 of its 3 replicas are missing, and it "
+                     "shard 0 has no leader that serves: 2 of its 3 replicas are missing, and it "
                      "needs 2");
     expect_code("group_leaderless", ADMIN_NO_NODE, 0, ADMIN_UNAVAILABLE);
 }
@@ -257,7 +261,7 @@ Test(health, replica_in_trouble_degrades, .init = set_up)
     reported[1].trouble = trouble;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
-    cr_assert_str_eq(health.problems[0].text, "node 2, group 0: its log is damaged");
+    cr_assert_str_eq(health.problems[0].text, "node 2, shard 0: its log is damaged");
 }
 
 /* Between two steps of a rebuild no node has anything to report. Whoever took that moment for healthy
@@ -321,7 +325,7 @@ Test(health, leader_in_trouble_is_unavailable, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
     cr_assert_eq(health.count, 1);
-    cr_assert_str_eq(health.problems[0].text, "node 1, group 0: it refuses writes");
+    cr_assert_str_eq(health.problems[0].text, "node 1, shard 0: it refuses writes");
     expect_code("writes_refused", 1, 0, ADMIN_UNAVAILABLE);
 }
 
@@ -368,9 +372,11 @@ Test(health, refusals_are_not_blamed_on_the_addresses, .init = set_up)
         silence(id);
     status.map = NULL;
     status.nodes[1].reason = net_refusal_text(NET_REFUSAL_CLOSED);
+    status.nodes[1].failure = ADMIN_FAILURE_CLOSED;
     expect_code("cluster_unreachable", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
     cr_assert_not_null(strstr(health.problems[0].text, "check that the profile"));
     status.nodes[1].reason = net_refusal_text(NET_REFUSAL_STRANGER);
+    status.nodes[1].failure = ADMIN_FAILURE_STRANGER;
     expect_code("cluster_unreachable", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
     cr_assert_not_null(strstr(health.problems[0].text, "`torc-admin init`"));
 }
@@ -444,29 +450,46 @@ Test(health, problems_are_bounded, .init = set_up)
     cr_assert(health.kind_count == 1 && health.kinds[0].node_count == ADMIN_PROBLEMS_MAX + 5);
 }
 
-/* These are the beginnings of the texts that nodes send. */
-Test(health, troubles_have_codes, .init = set_up)
+/* The reports have the fields that a node sends with each trouble. Version 0.23 sends all but the code, and a later
+ * version may send a code that is unknown. */
+Test(health, troubles_have_codes_in_all_versions, .init = set_up)
 {
+    static Torc__Wire__Generation generation = TORC__WIRE__GENERATION__INIT;
     static const struct {
-        const char *trouble, *code;
-        bool lost;
-    } of_nodes[] = {{"its state is damaged, so it does not vote", "state_damaged", false},
-                    {"it was removed from the cluster: stop it", "node_removed", false},
-                    {"it has given up its cluster's first map", "node_inactive", false}},
-      of_replicas[] = {{"its rows are damaged: they do not read back", "state_damaged", true},
-                       {"its log is damaged: it never votes again", "state_damaged", true},
-                       {"it was built once and has no data here", "replica_lost", true},
-                       {"the disk has no room for its state", "disk_full", false},
-                       {"it is being built", "group_degraded", false}};
-    for (size_t i = 0; i < sizeof(of_replicas) / sizeof(of_replicas[0]); i++) {
-        reported[1].trouble = (char *)(uintptr_t)of_replicas[i].trouble;
-        reported[1].lost = of_replicas[i].lost;
-        expect_code(of_replicas[i].code, 2, 0, ADMIN_DEGRADED);
+        enum wire_trouble trouble;
+        const char *code;
+        bool lost, runs, is_full;
+    } cases[] = {{WIRE_TROUBLE_ROWS_DAMAGED, "state_damaged", .lost = true, .runs = true},
+                 {WIRE_TROUBLE_LOG_DAMAGED, "state_damaged", .lost = true, .runs = true},
+                 {WIRE_TROUBLE_DATA_LOST, "replica_lost", .lost = true},
+                 {WIRE_TROUBLE_NO_ROOM_FOR_STATE, "disk_full", .runs = true, .is_full = true},
+                 {WIRE_TROUBLE_BEING_REBUILT, "group_degraded", .runs = true},
+                 {WIRE_TROUBLE_BEING_BUILT, "group_degraded", .runs = false}};
+    for (uint32_t version = 0; version < 3; version++) {
+        const uint32_t unknown = version == 0 ? 0 : WIRE_TROUBLE_COUNT;
+        for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+            WIRE_TROUBLE_SET(&reported[1], cases[i].trouble);
+            reported[1].trouble_code = version == 1 ? cases[i].trouble : unknown;
+            reported[1].lost = cases[i].lost;
+            reported[1].generation = cases[i].runs ? &generation : NULL;
+            reported[1].trouble_since_ms = cases[i].runs;
+            replies[1].disk_full = cases[i].is_full;
+            admin_health_judge(&status, &health);
+            /* A full disk is also a problem of its node, which comes first. */
+            const struct admin_problem *problem = &health.problems[cases[i].is_full];
+            cr_assert(problem->node == 2 && problem->group == 0);
+            cr_assert_str_eq(admin_code_row(problem->code)->code, cases[i].code);
+        }
+        for (uint64_t has_map = 0; has_map <= 1; has_map++) {
+            WIRE_TROUBLE_SET(&replies[2],
+                             has_map ? WIRE_TROUBLE_REMOVED : WIRE_TROUBLE_STATE_DAMAGED);
+            replies[2].trouble_code = version == 1 ? replies[2].trouble_code : unknown;
+            replies[2].map_version = has_map;
+            expect_code(has_map ? "node_removed" : "state_damaged", 3, NONE, ADMIN_DEGRADED);
+        }
     }
-    for (size_t i = 0; i < sizeof(of_nodes) / sizeof(of_nodes[0]); i++) {
-        replies[2].trouble = (char *)(uintptr_t)of_nodes[i].trouble;
-        expect_code(of_nodes[i].code, 3, NONE, ADMIN_DEGRADED);
-    }
+    WIRE_TROUBLE_SET(&replies[2], WIRE_TROUBLE_RETIRED);
+    expect_code("node_inactive", 3, NONE, ADMIN_DEGRADED);
 }
 
 Test(health, measures_of_a_node_have_codes, .init = set_up)

@@ -29,7 +29,6 @@ Test(titles, each_code_has_a_sentence)
 {
     site_make(3, 1, 3);
     for (enum admin_code code = 0; code < ADMIN_CODE_COUNT; code++) {
-        cr_assert(admin_title_exists(code), "titles.c lacks %s", admin_code_row(code)->code);
         cr_assert_null(strpbrk(title(code, (const uint32_t[]){1, 0}), "{|}"));
         cr_assert_null(strpbrk(title(code, (const uint32_t[]){1, 2, 0}), "{|}"));
     }

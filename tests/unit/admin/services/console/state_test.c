@@ -47,7 +47,7 @@ Test(state, it_tells_a_forgotten_decision_from_none)
 
 Test(state, a_text_that_is_not_utf8_stays_readable)
 {
-    json_t *odd = admin_console_text("group 3 at /d\xff%s"),
+    json_t *odd = admin_console_text("shard 3 at /d\xff%s"),
            *fine = admin_console_text("caf\xc3\xa9");
     cr_assert_str_eq(json_string_value(odd), "shard 3 at /d\\xff%s");
     cr_assert_str_eq(json_string_value(fine), "caf\xc3\xa9");

@@ -48,7 +48,7 @@ static void problem_add(const char *code, int node, int shard, const char *text)
 static void node_kill(int node)
 {
     char text[64];
-    snprintf(text, sizeof(text), "node %d at tcp://a:1 does not answer: start it", node);
+    snprintf(text, sizeof(text), "node %d at tcp://a:1 does not answer", node);
     json_object_set_new(item("nodes", (size_t)node - 1), "answers", json_false());
     replicas_set((size_t)node - 1, "runs", false);
     problem_add("node_silent", node, -1, text);
@@ -223,9 +223,9 @@ Test(timeline, pacing_begins_and_ends_but_not_by_a_crash, .fini = end)
 {
     begin(1);
     state_set("pacing",
-              "[{\"node\":2,\"for_ms\":9000,\"text\":\"node 2 is pacing writes (1 MiB/s): a\"},"
-              "{\"node\":3,\"text\":\"node 3 is pacing clients (for 5 s): b\"},"
-              "{\"router\":\"a:1\",\"for_ms\":20000,\"text\":\"the router at a:1 is pacing\"}]");
+              "[{\"node\":2,\"for_ms\":9000,\"summary\":\"node 2 is pacing writes\"},"
+              "{\"node\":3,\"summary\":\"node 3 is pacing clients\"},"
+              "{\"router\":\"a:1\",\"for_ms\":20000,\"summary\":\"the router at a:1 is pacing\"}]");
     look("Node 2 is pacing writes\nNode 3 is pacing clients\nThe router at a:1 is pacing\n");
     look("");
     state_set("pacing", "[]");
@@ -285,7 +285,7 @@ Test(timeline, a_restart_differs_from_a_cut_network, .fini = end)
 Test(timeline, a_problem_that_cannot_be_seen_has_not_ended, .fini = end)
 {
     begin(1);
-    problem_add("disk_full", 3, -1, "the disk of node 3 is full: delete keys");
+    problem_add("disk_full", 3, -1, "the disk of node 3 is full");
     problem_add("group_degraded", 2, 7, "node 2, shard 7: it is being built");
     problem_add("group_degraded", 2, 8, "node 2, shard 8: it is being built");
     look("The disk of node 3 is full\nNode 2, shard 7: it is being built; likewise shard 8\n");

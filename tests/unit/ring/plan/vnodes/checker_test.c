@@ -173,21 +173,21 @@ static void small_ring(void)
 Test(ring_checker, names_each_flaw, .init = small_ring)
 {
     expect(RING_FLAW_SHARE,
-           "group 1 would own 4 vnodes; by its weight it should own 2 or one more");
+           "shard 1 would own 4 vnodes; by its weight it should own 2 or one more");
     targets[0] = targets[1] = 3;
     struct ring_flaw flaw;
     cr_assert(right(&flaw));
     targets[1] = 4;
-    expect(RING_FLAW_TARGET, "vnode 1 would go to group 4, which does not exist");
+    expect(RING_FLAW_TARGET, "vnode 1 would go to shard 4, which does not exist");
     targets[1] = 3;
     targets[2] = 2;
     targets[3] = 1;
     expect(RING_FLAW_EXCHANGE,
-           "group 1 would give vnodes away and get others, which is more moves than needed");
+           "shard 1 would give vnodes away and get others, which is more moves than needed");
     targets[2] = 1;
     targets[3] = 2;
     places[5].owner = 9;
-    expect(RING_FLAW_OWNER, "vnode 5 belongs to group 9, which does not exist");
+    expect(RING_FLAW_OWNER, "vnode 5 belongs to shard 9, which does not exist");
 }
 
 /* A group that should own nothing keeps no vnode and gets none. */
@@ -200,7 +200,7 @@ Test(ring_checker, nothing_stays_in_a_group_that_leaves, .init = small_ring)
     struct ring_flaw flaw;
     cr_assert(right(&flaw));
     targets[7] = 2;
-    expect(RING_FLAW_LEAVING, "vnode 7 would be in group 2, which should own nothing");
+    expect(RING_FLAW_LEAVING, "vnode 7 would be in shard 2, which should own nothing");
 }
 
 /* If the shares of two groups are not whole numbers, the group that has the extra vnode keeps
@@ -215,7 +215,7 @@ Test(ring_checker, rounding_saves_a_move, .init = small_ring)
     cr_assert(right(&flaw));
     targets[2] = targets[5] = 3;
     targets[6] = 2;
-    expect(RING_FLAW_ROUNDING, "group 3 would get a vnode that group 1 could keep, which is a move "
+    expect(RING_FLAW_ROUNDING, "shard 3 would get a vnode that shard 1 could keep, which is a move "
                                "more than needed");
 }
 
@@ -225,7 +225,7 @@ Test(ring_checker, running_moves_continue, .init = small_ring)
 {
     targets[0] = targets[1] = 3;
     places[2].target = 3;
-    expect(RING_FLAW_REDIRECTED, "vnode 2 is on its way to group 3 and would be stopped, while "
+    expect(RING_FLAW_REDIRECTED, "vnode 2 is on its way to shard 3 and would be stopped, while "
                                  "another one would begin to go there");
     targets[0] = 1;
     targets[2] = 3;

@@ -165,5 +165,5 @@ Test(member_step, voters_are_rebuilt_one_at_a_time)
     wanted.replicas[1].fate = wanted.replicas[2].fate = CLUSTER_REBUILDS;
     progress[2].answers = false;
     cr_assert_str_eq(step(), "12");
-    cr_assert_str_eq(step(), "the placement group has not taken the last change yet");
+    cr_assert_str_eq(step(), "shard 0 has not taken the last change yet");
 }

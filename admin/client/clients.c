@@ -41,14 +41,12 @@ struct admin_client_source *admin_client_sources(const struct admin_status *stat
             list[count++] =
                 source_of(ADMIN_CLIENTS_OF_ROUTERS, router->instance, report_of(router));
     }
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
         /* A node may have been asked under two addresses. */
-        if (reply != NULL && reply->libtorc != NULL &&
-            admin_status_reply(status, reply->node) == reply)
-            list[count++] =
-                source_of(ADMIN_CLIENTS_OF_LIBTORC,
-                          (uint64_t)reply->node << 32 | reply->incarnation, reply->libtorc);
+        if (at.reply->libtorc != NULL && admin_status_reply(status, at.reply->node) == at.reply)
+            list[count++] = source_of(ADMIN_CLIENTS_OF_LIBTORC,
+                                      (uint64_t)at.reply->node << 32 | at.reply->incarnation,
+                                      at.reply->libtorc);
     }
     *ret_count = count;
     return list;

@@ -23,35 +23,33 @@ static size_t wanted_count(size_t present, uint32_t idle_cpus, size_t most)
 
 /* ---- Nodes ---- */
 
+static bool leads_keys(const Torc__Wire__ReplicaStatus *replica)
+{
+    return replica->group != CLUSTER_PLACEMENT_GROUP && admin_replica_leads(replica);
+}
+
 static size_t led_shards(const Torc__Wire__StatusReply *reply)
 {
     size_t count = 0;
     for (size_t i = 0; i < reply->n_replicas; i++)
-        count += reply->replicas[i]->group != 0 && reply->replicas[i]->serving;
+        count += leads_keys(reply->replicas[i]);
     return count;
-}
-
-static bool follows(const Torc__Wire__StatusReply *other, const Torc__Wire__StatusReply *leader)
-{
-    for (size_t i = 0; i < leader->n_replicas; i++) {
-        const Torc__Wire__ReplicaStatus *led = leader->replicas[i];
-        for (size_t j = 0; led->group != 0 && led->serving && j < other->n_replicas; j++) {
-            if (other->replicas[j]->group == led->group)
-                return true;
-        }
-    }
-    return false;
 }
 
 /* Whether a follower that has time left could take one of the node's shards, and would then lead no more. */
 static bool leads_too_many(const struct admin_status *status, const Torc__Wire__StatusReply *reply)
 {
     size_t led = led_shards(reply);
-    for (size_t i = 0; status->map->preferred_zone[0] == '\0' && i < status->count; i++) {
-        const Torc__Wire__StatusReply *other = status->nodes[i].reply;
-        if (other != NULL && other->pacing == NULL && !other->slow &&
-            led_shards(other) + 2 <= led && follows(other, reply))
-            return true;
+    if (status->map->preferred_zone[0] != '\0')
+        return false;
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
+        if (at.reply->pacing != NULL || at.reply->slow || led_shards(at.reply) + 2 > led)
+            continue;
+        for (size_t i = 0; i < reply->n_replicas; i++) {
+            if (admin_status_replica(at.reply, reply->replicas[i]->group) != NULL &&
+                leads_keys(reply->replicas[i]))
+                return true;
+        }
     }
     return false;
 }

@@ -6,14 +6,10 @@ static const Torc__Wire__ReplicaStatus *most_advanced(const struct admin_status 
                                                       uint32_t group)
 {
     const Torc__Wire__ReplicaStatus *best = NULL;
-    for (size_t n = 0; n < status->count; n++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[n].reply;
-        for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
-            const Torc__Wire__ReplicaStatus *replica = reply->replicas[i];
-            if (replica->group == group && replica->n_members > 0 &&
-                (best == NULL || replica->decided > best->decided))
-                best = replica;
-        }
+    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+        if (at.replica->group == group && at.replica->n_members > 0 &&
+            (best == NULL || at.replica->decided > best->decided))
+            best = at.replica;
     }
     return best;
 }
@@ -47,14 +43,11 @@ static bool is_reported(const struct admin_status *status, uint32_t group, uint3
 /* A leader's only trouble is that disks are full, and it still votes then. */
 static bool works(const struct admin_status *status, uint32_t group, uint32_t node)
 {
-    const Torc__Wire__StatusReply *reply = admin_status_reply(status, node);
-    for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
-        const Torc__Wire__ReplicaStatus *replica = reply->replicas[i];
-        if (replica->group == group)
-            return admin_replica_leads(replica) ||
-                   (!replica->lost && replica->rebuild == NULL && replica->trouble[0] == '\0');
-    }
-    return false;
+    const Torc__Wire__ReplicaStatus *replica =
+        admin_status_replica(admin_status_reply(status, node), group);
+    return replica != NULL &&
+           (admin_replica_leads(replica) ||
+            (!replica->lost && replica->rebuild == NULL && replica->trouble[0] == '\0'));
 }
 
 static struct consensus_tally

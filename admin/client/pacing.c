@@ -75,10 +75,9 @@ static json_t *router_json(const struct admin_routers *routers, const struct adm
 json_t *admin_pacing_json(const struct admin_status *status)
 {
     json_t *list = json_array();
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply != NULL && reply->pacing != NULL)
-            json_array_append_new(list, node_json(status, &status->nodes[i]));
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
+        if (at.reply->pacing != NULL)
+            json_array_append_new(list, node_json(status, at.node));
     }
     struct admin_routers routers;
     admin_routers_join(status, &routers);
@@ -97,9 +96,9 @@ static bool has_replica(const struct cluster_map_group *group, uint32_t node)
 }
 
 /* A node names only one shard of a slow follower. That follower slows all its shards that the node leads. */
-static bool concerns(const struct admin_status *status, size_t node_at, uint32_t id)
+static bool concerns(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
+                     uint32_t id)
 {
-    const Torc__Wire__StatusReply *reply = status->nodes[node_at].reply;
     const struct cluster_map_group *group = admin_map_group(status->map, id);
 
     if (reply->pacing->follower != 0)
@@ -111,10 +110,9 @@ static bool concerns(const struct admin_status *status, size_t node_at, uint32_t
 json_t *admin_pacing_json_of_group(const struct admin_status *status, uint32_t group)
 {
     json_t *list = json_array();
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply != NULL && reply->pacing != NULL && concerns(status, i, group))
-            json_array_append_new(list, node_json(status, &status->nodes[i]));
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
+        if (at.reply->pacing != NULL && concerns(status, at.reply, group))
+            json_array_append_new(list, node_json(status, at.node));
     }
     return list;
 }

@@ -13,8 +13,8 @@ bool admin_patience_is_explained(const struct admin_status *status)
         if (group != 0 && !admin_status_is_led(status, group))
             return false;
     }
-    for (size_t i = 0; i < status->count; i++)
-        is_paced |= status->nodes[i].reply != NULL && status->nodes[i].reply->pacing != NULL;
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);)
+        is_paced |= at.reply->pacing != NULL;
     return is_paced;
 }
 

@@ -25,11 +25,8 @@ bool admin_redundancy_group_is_empty(const struct admin_status *status, uint32_t
 
 static bool has_decided(const Torc__Wire__StatusReply *reply, uint32_t id)
 {
-    for (size_t i = 0; i < reply->n_replicas; i++) {
-        if (reply->replicas[i]->group == id && reply->replicas[i]->decided > 0)
-            return true;
-    }
-    return false;
+    const Torc__Wire__ReplicaStatus *replica = admin_status_replica(reply, id);
+    return replica != NULL && replica->decided > 0;
 }
 
 bool admin_redundancy_group_starts(const struct admin_status *status, uint32_t id)

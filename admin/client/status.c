@@ -325,6 +325,59 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
     }
 }
 
+/* ---- Finding ---- */
+
+bool admin_status_next_reply(const struct admin_status *status, struct admin_walk *at)
+{
+    const struct admin_status_node *node = at->node == NULL ? status->nodes : at->node + 1;
+    for (; node < status->nodes + status->count; node++) {
+        if (node->reply != NULL) {
+            *at = (struct admin_walk){.node = node, .reply = node->reply};
+            return true;
+        }
+    }
+    return false;
+}
+
+bool admin_status_next_replica(const struct admin_status *status, struct admin_walk *at)
+{
+    while (at->reply == NULL || at->replicas_seen == at->reply->n_replicas) {
+        if (!admin_status_next_reply(status, at))
+            return false;
+    }
+    at->replica = at->reply->replicas[at->replicas_seen++];
+    return true;
+}
+
+const Torc__Wire__ReplicaStatus *admin_status_replica(const Torc__Wire__StatusReply *reply,
+                                                      uint32_t group)
+{
+    for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
+        if (reply->replicas[i]->group == group)
+            return reply->replicas[i];
+    }
+    return NULL;
+}
+
+const Torc__Wire__ToolReport *admin_status_tool(const struct admin_status *status,
+                                                Torc__Wire__ToolReport__Kind kind)
+{
+    const Torc__Wire__ToolReport *newest = NULL;
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
+        for (size_t i = 0; i < at.reply->n_tools; i++) {
+            const Torc__Wire__ToolReport *report = at.reply->tools[i];
+            if (report->kind == kind && (newest == NULL || report->age_ms < newest->age_ms))
+                newest = report;
+        }
+    }
+    return newest;
+}
+
+bool admin_status_has_answer(const struct admin_status *status)
+{
+    return admin_status_next_reply(status, &(struct admin_walk){0});
+}
+
 uint32_t admin_status_node_id(const struct admin_status_node *node)
 {
     return node->reply != NULL ? node->reply->node : node->id;
@@ -355,6 +408,16 @@ const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *sta
     return node == NULL ? NULL : node->reply;
 }
 
+const struct admin_status_node *admin_status_with_data(const struct admin_status *status,
+                                                       uint32_t id)
+{
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
+        if (at.reply->node == id && at.reply->initialised)
+            return at.node;
+    }
+    return NULL;
+}
+
 const char *admin_status_missing(const struct admin_status *status, uint32_t group, uint32_t id)
 {
     const char *reason = "is not known";
@@ -362,10 +425,8 @@ const char *admin_status_missing(const struct admin_status *status, uint32_t gro
         const struct admin_status_node *node = &status->nodes[i];
         if (admin_status_node_id(node) != id)
             continue;
-        for (size_t j = 0; node->reply != NULL && j < node->reply->n_replicas; j++) {
-            if (node->reply->replicas[j]->group == group)
-                return NULL;
-        }
+        if (admin_status_replica(node->reply, group) != NULL)
+            return NULL;
         reason = node->reply == NULL               ? node->reason
                  : node->reply->trouble[0] != '\0' ? "takes part in nothing"
                                                    : "does not know it yet";
@@ -398,17 +459,14 @@ void admin_status_free(struct admin_status *status)
 struct admin_leader admin_status_leader(const struct admin_status *status, uint32_t group)
 {
     struct admin_leader leader = {NULL};
-    for (const struct admin_status_node *node = status->nodes; node < status->nodes + status->count;
-         node++) {
-        for (size_t i = 0; node->reply != NULL && i < node->reply->n_replicas; i++) {
-            const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
-            if (replica->group == group && admin_replica_leads(replica) &&
-                (leader.replica == NULL ||
-                 base_generation_compare(admin_replica_generation(replica),
-                                         admin_replica_generation(leader.replica)) > 0))
-                leader = (struct admin_leader){
-                    .replica = replica, .reply = node->reply, .node = node->reply->node};
-        }
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
+        const Torc__Wire__ReplicaStatus *replica = admin_status_replica(at.reply, group);
+        if (replica != NULL && admin_replica_leads(replica) &&
+            (leader.replica == NULL ||
+             base_generation_compare(admin_replica_generation(replica),
+                                     admin_replica_generation(leader.replica)) > 0))
+            leader = (struct admin_leader){
+                .replica = replica, .reply = at.reply, .node = at.reply->node};
     }
     const struct cluster_map_node *known =
         leader.replica == NULL ? NULL : admin_map_node(status->map, leader.node);
@@ -419,6 +477,13 @@ struct admin_leader admin_status_leader(const struct admin_status *status, uint3
 bool admin_status_is_led(const struct admin_status *status, uint32_t group)
 {
     return admin_status_leader(status, group).replica != NULL;
+}
+
+bool admin_status_is_leader(const struct admin_status *status,
+                            const Torc__Wire__ReplicaStatus *replica)
+{
+    return admin_replica_leads(replica) &&
+           admin_status_leader(status, replica->group).replica == replica;
 }
 
 const struct cluster_map_group *admin_status_leaderless(const struct admin_status *status)
@@ -432,11 +497,8 @@ const struct cluster_map_group *admin_status_leaderless(const struct admin_statu
 
 const Torc__Wire__StatusReply *admin_status_up(const struct admin_status *status, uint32_t id)
 {
-    for (size_t i = 0; i < status->count; i++) {
-        if (admin_node_is_up(status->nodes[i].reply) && status->nodes[i].reply->node == id)
-            return status->nodes[i].reply;
-    }
-    return NULL;
+    const struct admin_status_node *node = admin_status_with_data(status, id);
+    return node != NULL && admin_node_is_up(node->reply) ? node->reply : NULL;
 }
 
 bool admin_status_has_unfinished_recovery(const struct admin_status *status)
@@ -454,13 +516,8 @@ uint32_t admin_status_group_max(const struct admin_status *status)
     uint32_t group_max = 0;
     for (uint32_t g = 0; status->map != NULL && g < status->map->group_count; g++)
         group_max = status->map->groups[g].id; /* The ids ascend. */
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            if (reply->replicas[j]->group > group_max)
-                group_max = reply->replicas[j]->group;
-        }
-    }
+    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);)
+        group_max = at.replica->group > group_max ? at.replica->group : group_max;
     return group_max;
 }
 
@@ -532,15 +589,11 @@ const Torc__Wire__ReplicaStatus *admin_status_size(const struct admin_status *st
                                                    uint32_t group)
 {
     const Torc__Wire__ReplicaStatus *best = NULL;
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            if (replica->group == group && replica->knows_keys &&
-                (best == NULL || replica->applied > best->applied ||
-                 (replica->applied == best->applied && replica->knows_bytes)))
-                best = replica;
-        }
+    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+        if (at.replica->group == group && at.replica->knows_keys &&
+            (best == NULL || at.replica->applied > best->applied ||
+             (at.replica->applied == best->applied && at.replica->knows_bytes)))
+            best = at.replica;
     }
     return best;
 }

@@ -66,6 +66,29 @@ enum { ADMIN_BIRTHS_TEXT_SIZE = 1024 };
  * do. Returns false if there is only one. */
 bool admin_births_text(const struct admin_status *status, char ret_text[ADMIN_BIRTHS_TEXT_SIZE]);
 
+/*
+ * Visits the nodes that have answered, or all replicas that these report:
+ *
+ *     for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);)
+ *         printf("node %u has shard %u\n", at.reply->node, at.replica->group);
+ */
+struct admin_walk {
+    const struct admin_status_node *node;
+    const Torc__Wire__StatusReply *reply;
+    const Torc__Wire__ReplicaStatus *replica;
+    size_t replicas_seen; /* The walk has passed so many replicas of this node. */
+};
+bool admin_status_next_reply(const struct admin_status *status, struct admin_walk *at);
+bool admin_status_next_replica(const struct admin_status *status, struct admin_walk *at);
+/* Returns the node's replica of the group, or NULL. `reply` may be NULL. */
+const Torc__Wire__ReplicaStatus *admin_status_replica(const Torc__Wire__StatusReply *reply,
+                                                      uint32_t group);
+/* Returns the newest report of such a service that any node has, or NULL. */
+const Torc__Wire__ToolReport *admin_status_tool(const struct admin_status *status,
+                                                Torc__Wire__ToolReport__Kind kind);
+/* Whether any node has answered. */
+bool admin_status_has_answer(const struct admin_status *status);
+
 /* The node's id, from its answer or the map. 0: unknown. */
 uint32_t admin_status_node_id(const struct admin_status_node *node);
 /* These find a node by its id, or return NULL. A node that has moved may be listed at two addresses.
@@ -74,6 +97,9 @@ const struct admin_status_node *admin_status_listed(const struct admin_status *s
 const struct admin_status_node *admin_status_answering(const struct admin_status *status,
                                                        uint32_t id);
 const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *status, uint32_t id);
+/* Returns the entry at which the node has answered with its data, even if it is in trouble. NULL: there is none. */
+const struct admin_status_node *admin_status_with_data(const struct admin_status *status,
+                                                       uint32_t id);
 /* Why the node `id` does not report its replica of the group (static memory). NULL: it does. */
 const char *admin_status_missing(const struct admin_status *status, uint32_t group, uint32_t id);
 /* The cluster's next group, or UINT32_MAX. Removed groups leave gaps in the ids, and a recovery leaves
@@ -92,6 +118,9 @@ struct admin_leader { /* All zero if no replica leads and serves. */
 };
 struct admin_leader admin_status_leader(const struct admin_status *status, uint32_t group);
 bool admin_status_is_led(const struct admin_status *status, uint32_t group);
+/* Whether that leader is this replica. One that only says that it leads may have been replaced. */
+bool admin_status_is_leader(const struct admin_status *status,
+                            const Torc__Wire__ReplicaStatus *replica);
 /* Returns the map's first group without a leader, or NULL. */
 const struct cluster_map_group *admin_status_leaderless(const struct admin_status *status);
 /* Returns the node's answer if it is up (admin_node_is_up), or NULL. */

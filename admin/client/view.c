@@ -175,12 +175,8 @@ const Torc__Wire__ReplicaStatus *admin_view_replica(const struct admin_view *vie
 
 bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node)
 {
-    for (size_t i = 0; i < view->status.count; i++) {
-        const Torc__Wire__StatusReply *reply = view->status.nodes[i].reply;
-        if (reply != NULL && reply->node == node && reply->trouble[0] != '\0')
-            return true;
-    }
-    return false;
+    const Torc__Wire__StatusReply *reply = admin_status_reply(&view->status, node);
+    return reply != NULL && reply->trouble[0] != '\0';
 }
 
 const struct cluster_map_replica *admin_view_leader(const struct admin_view *view,

@@ -39,16 +39,15 @@ static struct admin_config_process *add(struct admin_config_processes *processes
 static void add_nodes(const struct admin_status *status, struct admin_config_processes *processes)
 {
     for (size_t n = 0; status->map != NULL && n < status->map->node_count; n++) {
-        for (size_t i = 0; i < status->count; i++) {
-            const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-            if (reply == NULL || reply->node != status->map->nodes[n].id || !reply->initialised)
-                continue;
-            struct admin_config_process *process = add(processes, CLUSTER_FOR_NODES, reply->config);
-            ADMIN_STORE(process->name, "%u", reply->node);
-            process->node = reply->node;
-            process->disk_free_bytes = reply->disk_free_bytes;
-            break;
-        }
+        const struct admin_status_node *node =
+            admin_status_with_data(status, status->map->nodes[n].id);
+        if (node == NULL)
+            continue;
+        struct admin_config_process *process =
+            add(processes, CLUSTER_FOR_NODES, node->reply->config);
+        ADMIN_STORE(process->name, "%u", node->reply->node);
+        process->node = node->reply->node;
+        process->disk_free_bytes = node->reply->disk_free_bytes;
     }
 }
 

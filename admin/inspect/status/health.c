@@ -147,17 +147,6 @@ static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_h
     }
 }
 
-/* Returns an address at which the node has answered with its data, or NULL. */
-static const char *other_address(const struct admin_status *status, uint32_t id)
-{
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply != NULL && reply->node == id && reply->initialised)
-            return status->nodes[i].address;
-    }
-    return NULL;
-}
-
 /* Returns the advice for a cluster that has lost a majority, with the nodes that are missing. */
 static struct admin_text no_majority_help(const struct admin_status *status)
 {
@@ -165,7 +154,8 @@ static struct admin_text no_majority_help(const struct admin_status *status)
     size_t count = 0;
     for (size_t i = 0; status->map != NULL && i < status->map->node_count; i++) {
         const struct cluster_map_node *node = &status->map->nodes[i];
-        if (!node->lost && other_address(status, node->id) == NULL && count++ < LOST_NAMED_MAX)
+        if (!node->lost && admin_status_with_data(status, node->id) == NULL &&
+            count++ < LOST_NAMED_MAX)
             admin_text_add(&lost, "%s%u", count == 1 ? "" : ",", node->id);
     }
     return admin_text(
@@ -177,12 +167,9 @@ static struct admin_text no_majority_help(const struct admin_status *status)
 /* Returns a node whose replica follows this member of the group, or 0. */
 static uint32_t follower_of(const struct admin_status *status, uint32_t group, uint64_t member)
 {
-    for (size_t n = 0; n < status->count; n++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[n].reply;
-        for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
-            if (reply->replicas[i]->group == group && reply->replicas[i]->leader == member)
-                return reply->node;
-        }
+    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+        if (at.replica->group == group && at.replica->leader == member)
+            return at.reply->node;
     }
     return 0;
 }
@@ -195,7 +182,7 @@ static bool hidden_leader_judge(const struct admin_status *status,
     for (size_t i = 0; i < group->replica_count; i++) {
         const struct cluster_map_replica *member = &group->replicas[i];
         uint32_t follower = follower_of(status, group->id, member->id);
-        if (follower == 0 || other_address(status, member->node) != NULL)
+        if (follower == 0 || admin_status_with_data(status, member->node) != NULL)
             continue;
         admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, group->id)),
                          "shard %u has no leader that answers this machine, but node %u still "
@@ -240,7 +227,7 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
         return;
     struct admin_about about = admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, id));
     for (size_t i = 0; group != NULL && i < group->replica_count; i++)
-        about.lacks_node |= other_address(status, group->replicas[i].node) == NULL;
+        about.lacks_node |= admin_status_with_data(status, group->replicas[i].node) == NULL;
     if (missing == 0)
         admin_health_add(health, about, "shard %u has no leader that serves", id);
     else
@@ -331,7 +318,8 @@ static struct admin_text newcomer_help(const struct admin_status *status, const 
     struct admin_text text = admin_text("`torc-admin grow %s` takes it in", address);
     for (size_t i = 0; i < status->map->node_count; i++) {
         const uint32_t id = status->map->nodes[i].id;
-        if (other_address(status, id) != NULL || admin_map_replicas_on(status->map, id) == 0)
+        if (admin_status_with_data(status, id) != NULL ||
+            admin_map_replicas_on(status->map, id) == 0)
             continue;
         const bool is_machine = admin_names_dead_machine(status, id, name);
         admin_text_add(&text,
@@ -508,7 +496,7 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
     if (state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
         return;
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
-    const char *other = other_address(status, node->id);
+    const struct admin_status_node *other = admin_status_with_data(status, node->id);
     if (admin_failure_is_of_key(node->failure) && !seems_new(status, node))
         admin_health_add(health, silent, "node %u at %s %s", node->id, node->address, node->reason);
     else if (node->failure == ADMIN_FAILURE_NAME)
@@ -521,7 +509,7 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
         admin_health_add(health, admin_about_node(ADMIN_NODE_ADDRESS_WRONG, node->id),
                          "node %u runs at %s, but the cluster looks for it at %s: " ADMIN_ADVICE
                          "if it has moved, run `torc-admin node address %u %s`",
-                         node->id, other, node->address, node->id, other);
+                         node->id, other->address, node->address, node->id, other->address);
     else if (admin_status_has_unfinished_recovery(status))
         admin_health_add(health, silent,
                          "node %u at %s %s. " ADMIN_ADVICE
@@ -568,17 +556,14 @@ static void proxies_judge(const struct admin_status *status, const Torc__Wire__S
                           struct admin_health *health)
 {
     for (size_t i = 0; i < reply->n_proxied_nodes; i++) {
-        for (size_t j = 0; j < status->count; j++) {
-            const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
-            if (peer != NULL && peer->node == reply->proxied_nodes[i] &&
-                peer->uptime_ms > ADMIN_STARTED_MS &&
-                admin_status_silence(reply, peer->node) == NULL &&
-                admin_status_silence(peer, reply->node) == NULL)
-                admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
-                                 "node %u reaches node %u only through other nodes: " ADMIN_ADVICE
-                                 "check the network between them, and its MTU",
-                                 reply->node, peer->node);
-        }
+        const Torc__Wire__StatusReply *peer = admin_status_reply(status, reply->proxied_nodes[i]);
+        if (peer != NULL && peer->uptime_ms > ADMIN_STARTED_MS &&
+            admin_status_silence(reply, peer->node) == NULL &&
+            admin_status_silence(peer, reply->node) == NULL)
+            admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
+                             "node %u reaches node %u only through other nodes: " ADMIN_ADVICE
+                             "check the network between them, and its MTU",
+                             reply->node, peer->node);
     }
 }
 
@@ -639,18 +624,14 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
                          reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
     for (size_t i = 0; i < reply->n_silent_peers; i++) {
         const Torc__Wire__SilentPeer *silent = reply->silent_peers[i];
-        for (size_t j = 0; j < status->count; j++) {
-            const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
-            if (peer != NULL && peer->node == silent->node && peer->initialised &&
-                peer->trouble[0] == '\0' && peer->uptime_ms > ADMIN_STARTED_MS)
-                admin_health_add(
-                    health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
-                    "node %u has not heard node %u for %s, though both run: " ADMIN_ADVICE
-                    "check the "
-                    "network between them, and that node %u finds node %u at its address",
-                    reply->node, peer->node, admin_duration(silent->silent_ms).text, peer->node,
-                    reply->node);
-        }
+        const Torc__Wire__StatusReply *peer = admin_status_up(status, silent->node);
+        if (peer != NULL && peer->uptime_ms > ADMIN_STARTED_MS)
+            admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
+                             "node %u has not heard node %u for %s, though both run: " ADMIN_ADVICE
+                             "check the "
+                             "network between them, and that node %u finds node %u at its address",
+                             reply->node, peer->node, admin_duration(silent->silent_ms).text,
+                             peer->node, reply->node);
     }
 }
 
@@ -716,7 +697,7 @@ static bool presence_judge(const struct admin_status *status, const struct admin
 static bool is_left_out(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
                         const Torc__Wire__ReplicaStatus *replica)
 {
-    if (replica->rebuild != NULL || admin_status_leader(status, replica->group).replica == replica)
+    if (replica->rebuild != NULL || admin_status_is_leader(status, replica))
         return true;
     return replica_trouble(reply, replica).code == ADMIN_GROUP_DEGRADED &&
            (replica->contradicted_by != 0 ||
@@ -747,15 +728,6 @@ static void births_judge(const struct admin_status *status, struct admin_health 
     char text[ADMIN_BIRTHS_TEXT_SIZE];
     if (admin_births_text(status, text))
         admin_health_add(health, admin_about_cluster(ADMIN_CLUSTER_ID_SHARED), "%s", text);
-}
-
-bool admin_health_is_known(const struct admin_status *status)
-{
-    for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reply != NULL)
-            return true;
-    }
-    return false;
 }
 
 static void groups_judge(const struct admin_status *status, struct admin_health *health)
@@ -847,9 +819,8 @@ static void loading_judge(const struct admin_status *status, struct admin_health
 
 static void users_judge(const struct admin_status *status, struct admin_health *health)
 {
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply == NULL || !reply->has_unguarded_users || !reply->refuses_users)
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
+        if (!at.reply->has_unguarded_users || !at.reply->refuses_users)
             continue;
         admin_health_add(health, admin_about_cluster(ADMIN_USERS_UNGUARDED),
                          "users are stored, but nodes listen without keys, so whoever reaches a "
@@ -944,7 +915,7 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
     }
     loading_judge(status, ret_health);
     recovery_judge(status, ret_health);
-    if (admin_health_is_known(status))
+    if (admin_status_has_answer(status))
         groups_judge(status, ret_health);
     else
         unknown_judge(status, ret_health);

@@ -12,10 +12,8 @@
 #include "admin/inspect/status/problems.h"
 #include "ring/cluster/map.h"
 
+/* If no node has answered, the cluster is judged unavailable, because programs have to assume that. */
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health);
-/* Returns true if any node answered. Otherwise the cluster is judged unavailable, because programs
- * have to assume that. */
-bool admin_health_is_known(const struct admin_status *status);
 /* Says why clients get LOADING. Empty: they do not, or there is no map. */
 struct admin_text admin_loading_text(const struct cluster_map *map);
 /* Returns "healthy", "degraded" or "unavailable". */

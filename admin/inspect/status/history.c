@@ -7,6 +7,7 @@
 #include "admin/cli/text.h"
 #include "admin/data/points/state.h"
 #include "admin/inspect/status/advice.h"
+#include "lib/base/minmax.h"
 #include "lib/wire/op.h"
 #include "lib/wire/superseded.h"
 #include "ring/cluster/settings.h"
@@ -35,18 +36,9 @@ struct tool {
 static struct tool tool_of(const struct admin_status *status, Torc__Wire__ToolReport__Kind kind,
                            uint64_t unix_ms)
 {
-    struct tool tool = {.report = NULL};
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply != NULL && reply->uptime_ms > tool.silent_ms)
-            tool.silent_ms = reply->uptime_ms;
-        for (size_t j = 0; reply != NULL && j < reply->n_tools; j++) {
-            const Torc__Wire__ToolReport *report = reply->tools[j];
-            if (report->kind == kind &&
-                (tool.report == NULL || report->age_ms < tool.report->age_ms))
-                tool.report = report;
-        }
-    }
+    struct tool tool = {.report = admin_status_tool(status, kind)};
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);)
+        tool.silent_ms = base_max(tool.silent_ms, at.reply->uptime_ms);
     if (tool.report == NULL)
         return tool;
     tool.silent_ms = tool.report->age_ms;
@@ -98,13 +90,9 @@ struct journal {
 static struct journal fullest_journal(const struct admin_status *status)
 {
     struct journal fullest = {0};
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            if (admin_replica_leads(replica) && replica->journal_bytes > fullest.bytes)
-                fullest = (struct journal){replica->journal_bytes, replica->group};
-        }
+    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+        if (at.replica->journal_bytes > fullest.bytes && admin_status_is_leader(status, at.replica))
+            fullest = (struct journal){at.replica->journal_bytes, at.replica->group};
     }
     return fullest;
 }

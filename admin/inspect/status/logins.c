@@ -52,11 +52,9 @@ static bool has_key_for_users(void)
 
 static const struct admin_status_node *node_with_newest_map(const struct admin_status *status)
 {
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply != NULL && reply->trouble[0] == '\0' &&
-            reply->map_version >= status->map->version)
-            return &status->nodes[i];
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
+        if (at.reply->trouble[0] == '\0' && at.reply->map_version >= status->map->version)
+            return at.node;
     }
     return NULL;
 }

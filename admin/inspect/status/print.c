@@ -23,19 +23,18 @@
 #include "admin/inspect/status/show.h"
 #include "admin/inspect/status/tables.h"
 #include "admin/inspect/status/verdict.h"
+#include "paxos/consensus.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/status_counters.h"
-
-enum { ROLE_FOLLOWER = 1, ROLE_CANDIDATE, ROLE_LEADER };
 
 /* ---- Printing ---- */
 
 static const char *role_name(uint32_t role)
 {
-    return role == ROLE_LEADER      ? "leader"
-           : role == ROLE_CANDIDATE ? "candidate"
-           : role == ROLE_FOLLOWER  ? "follower"
-                                    : "none";
+    return role == CONSENSUS_LEADER      ? "leader"
+           : role == CONSENSUS_CANDIDATE ? "candidate"
+           : role == CONSENSUS_FOLLOWER  ? "follower"
+                                         : "none";
 }
 
 static void node_row(const struct admin_status_node *node, struct admin_table *table)
@@ -231,15 +230,12 @@ void admin_status_print(const struct admin_status *status, FILE *out)
     uint32_t group_max = admin_status_group_max(status);
     for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
         const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, group).replica;
-        for (size_t i = 0; i < status->count; i++) {
-            const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-            for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-                if (reply->replicas[j]->group == group)
-                    replica_row(reply, reply->replicas[j], leader, &table);
-            }
+        for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+            if (at.replica->group == group)
+                replica_row(at.reply, at.replica, leader, &table);
         }
         missing_rows(status, group, &table);
-        if (leader == NULL && admin_health_is_known(status))
+        if (leader == NULL && admin_status_has_answer(status))
             admin_table_row(&table, "%u\tno leader serves it", group);
     }
     fputc('\n', out);
@@ -402,13 +398,9 @@ static json_t *group_json(const struct admin_status *status, uint32_t group)
 {
     const struct admin_leader leader = admin_status_leader(status, group);
     json_t *replicas = json_array();
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            if (reply->replicas[j]->group == group)
-                json_array_append_new(replicas,
-                                      replica_json(reply, reply->replicas[j], leader.replica));
-        }
+    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+        if (at.replica->group == group)
+            json_array_append_new(replicas, replica_json(at.reply, at.replica, leader.replica));
     }
     const struct cluster_map_group *mapped = admin_map_group(status->map, group);
     const Torc__Wire__ReplicaStatus *size = admin_status_size(status, group);

@@ -31,7 +31,8 @@ static const char *zone_of(const struct admin_status *status, const struct admin
     return known == NULL ? "" : known->zone;
 }
 
-static void figures_add(struct figures *figures, const Torc__Wire__StatusReply *reply)
+static void figures_add(const struct admin_status *status, struct figures *figures,
+                        const Torc__Wire__StatusReply *reply)
 {
     figures->nodes++;
     if (reply == NULL)
@@ -39,7 +40,7 @@ static void figures_add(struct figures *figures, const Torc__Wire__StatusReply *
     figures->up += admin_node_is_up(reply);
     figures->replicas += reply->n_replicas;
     for (size_t i = 0; i < reply->n_replicas; i++)
-        figures->leaders += admin_replica_leads(reply->replicas[i]);
+        figures->leaders += admin_status_is_leader(status, reply->replicas[i]);
     /* A node that takes part in nothing may not report its disk. */
     if (reply->disk_needed_bytes > 0 && reply->disk_free_bytes < figures->free_bytes_min)
         figures->free_bytes_min = reply->disk_free_bytes;
@@ -146,7 +147,7 @@ static void node_print(const struct admin_status *status, const struct row *row,
     const char *address = widths.address != 0 ? node->address : colon != NULL ? colon + 1 : "-";
     const int width = widths.address != 0 ? widths.address : PORT_WIDTH;
     struct figures figures = {.free_bytes_min = UINT64_MAX};
-    figures_add(&figures, node->reply);
+    figures_add(status, &figures, node->reply);
     if (admin_status_node_id(node) != 0)
         id = admin_text("%u", admin_status_node_id(node));
     if (absence_of(node) != NULL)
@@ -186,7 +187,8 @@ static size_t run_of(const struct row *rows, size_t count)
     return size;
 }
 
-static void each_machine_print(const struct row *rows, size_t count, struct admin_screen *screen)
+static void each_machine_print(const struct admin_status *status, const struct row *rows,
+                               size_t count, struct admin_screen *screen)
 {
     const struct widths widths = widths_of(rows, count, 0 /* columns: no room for addresses */);
     admin_screen_row(screen, PLACE SUM_FIGURES, PLACE_CELLS(widths, "zone", "machine"), "nodes up",
@@ -195,7 +197,7 @@ static void each_machine_print(const struct row *rows, size_t count, struct admi
         struct figures figures = {.free_bytes_min = UINT64_MAX};
         size = run_of(rows + at, count - at);
         for (size_t i = at; i < at + size; i++)
-            figures_add(&figures, rows[i].node->reply);
+            figures_add(status, &figures, rows[i].node->reply);
         admin_screen_row(screen, PLACE SUM_FIGURES,
                          PLACE_CELLS(widths, rows[at].zone, rows[at].machine),
                          admin_text("%zu of %zu", figures.up, figures.nodes).text,
@@ -216,8 +218,8 @@ static void zone_print(const struct figures *zone, const char *name, struct admi
 }
 
 /* A machine is up if all its nodes are. */
-static size_t zones_find(const struct row *rows, size_t row_count,
-                         struct figures zones[ADMIN_TARGET_NODES_MAX])
+static size_t zones_find(const struct admin_status *status, const struct row *rows,
+                         size_t row_count, struct figures zones[ADMIN_TARGET_NODES_MAX])
 {
     size_t count = 0;
     for (size_t at = 0, size; at < row_count; at += size) {
@@ -227,7 +229,7 @@ static size_t zones_find(const struct row *rows, size_t row_count,
         const size_t up_before = zone->up;
         size = run_of(rows + at, row_count - at);
         for (size_t i = at; i < at + size; i++)
-            figures_add(zone, rows[i].node->reply);
+            figures_add(status, zone, rows[i].node->reply);
         zone->machines++;
         zone->machines_up += zone->up - up_before == size;
     }
@@ -241,11 +243,11 @@ static int zones_compare(const void *left, const void *right)
     return a_down != b_down ? (a_down > b_down ? -1 : 1) : strcmp(a->zone, b->zone);
 }
 
-static void each_zone_print(const struct row *rows, size_t row_count, size_t rows_max,
-                            struct admin_screen *screen)
+static void each_zone_print(const struct admin_status *status, const struct row *rows,
+                            size_t row_count, size_t rows_max, struct admin_screen *screen)
 {
     struct figures zones[ADMIN_TARGET_NODES_MAX];
-    const size_t count = zones_find(rows, row_count, zones);
+    const size_t count = zones_find(status, rows, row_count, zones);
     const size_t shown = count <= rows_max ? count : rows_max - 1;
     qsort(zones, count, sizeof(*zones), zones_compare);
     admin_screen_row(screen, ZONE_ROW, "zone", "machines up", "nodes up", "replicas", "leaders",
@@ -274,9 +276,9 @@ void admin_nodes_table_print(const struct admin_machines *machines, size_t rows_
     if (count <= rows_max)
         each_node_print(status, rows, count, screen);
     else if (machine_count <= rows_max)
-        each_machine_print(rows, count, screen);
+        each_machine_print(status, rows, count, screen);
     else
-        each_zone_print(rows, count, rows_max, screen);
+        each_zone_print(status, rows, count, rows_max, screen);
 }
 
 /* ---- Routers ---- */

@@ -34,10 +34,8 @@ void admin_verdict_init(struct admin_verdict *verdict, const struct admin_status
     admin_health_judge(status, &verdict->health);
     admin_machines_find(status, &verdict->machines);
     admin_causes_find(&verdict->health, &verdict->machines, &verdict->causes);
-    for (size_t i = 0; i < status->count; i++)
-        has_unguarded_users |= status->nodes[i].reply != NULL &&
-                               status->nodes[i].reply->has_unguarded_users &&
-                               !status->nodes[i].reply->refuses_users;
+    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);)
+        has_unguarded_users |= at.reply->has_unguarded_users && !at.reply->refuses_users;
     if (admin_logins_are_locked(status))
         json_array_append_new(verdict->warnings, json_string(ADMIN_LOCKOUT_WARNING));
     if (status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE)
@@ -61,7 +59,7 @@ void admin_verdict_fini(struct admin_verdict *verdict)
 static void word_print(const struct admin_verdict *verdict, struct admin_screen *screen)
 {
     admin_screen_gap(screen);
-    if (admin_health_is_known(verdict->status))
+    if (admin_status_has_answer(verdict->status))
         admin_screen_row(screen, "the cluster is %s", admin_health_name(verdict->health.state));
     else
         admin_screen_row(screen, "the state of the cluster is not known");

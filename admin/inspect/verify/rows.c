@@ -215,10 +215,9 @@ static void judge(struct comparison *run)
 /* Returns why the node's replica has stopped for good, or NULL. */
 static const char *damage_of(const Torc__Wire__StatusReply *reply, uint32_t shard)
 {
-    for (size_t i = 0; i < reply->n_replicas; i++) {
-        if (reply->replicas[i]->group == shard && reply->replicas[i]->lost)
-            return reply->replicas[i]->trouble;
-    }
+    const Torc__Wire__ReplicaStatus *replica = admin_status_replica(reply, shard);
+    if (replica != NULL && replica->lost)
+        return replica->trouble;
     return reply->trouble[0] == '\0' ? NULL : reply->trouble;
 }
 

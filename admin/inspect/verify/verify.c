@@ -173,26 +173,20 @@ static void replicas_compare(struct verify *run, const Torc__Wire__StatusReply *
     if (replica->contradicted_by != 0)
         flaw_add(run, "the replicas of shard %u on nodes %u and %u have decided different entries",
                  replica->group, reply->node, replica->contradicted_by);
-    for (size_t i = 0; i < run->status->count; i++) {
-        const Torc__Wire__StatusReply *other = run->status->nodes[i].reply;
-        for (size_t j = 0; other != NULL && j < other->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *twin = other->replicas[j];
-            if (twin->group == replica->group && other->node > reply->node &&
-                twin->applied == replica->applied && twin->applied != 0 && twin->rebuild == NULL &&
-                replica->rebuild == NULL && twin->state_hash != replica->state_hash)
-                flaw_add(run, "the replicas of shard %u on nodes %u and %u have different states",
-                         twin->group, reply->node, other->node);
-        }
+    for (struct admin_walk at = {0}; admin_status_next_replica(run->status, &at);) {
+        const Torc__Wire__ReplicaStatus *twin = at.replica;
+        if (twin->group == replica->group && at.reply->node > reply->node &&
+            twin->applied == replica->applied && twin->applied != 0 && twin->rebuild == NULL &&
+            replica->rebuild == NULL && twin->state_hash != replica->state_hash)
+            flaw_add(run, "the replicas of shard %u on nodes %u and %u have different states",
+                     twin->group, reply->node, at.reply->node);
     }
 }
 
 static void all_replicas_compare(struct verify *run)
 {
-    for (size_t i = 0; i < run->status->count; i++) {
-        const Torc__Wire__StatusReply *reply = run->status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++)
-            replicas_compare(run, reply, reply->replicas[j]);
-    }
+    for (struct admin_walk at = {0}; admin_status_next_replica(run->status, &at);)
+        replicas_compare(run, at.reply, at.replica);
 }
 
 static void all_rows_compare(struct verify *run)

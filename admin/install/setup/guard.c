@@ -136,8 +136,7 @@ static enum reach view_open(struct stop *stop, const char *key_file)
         admin_status_discover(&view->target, &view->status);
         has_map = view->status.map != NULL;
         is_old = admin_level_is_old(view->status.map);
-        for (size_t i = 0; i < view->status.count; i++)
-            has_answer = has_answer || view->status.nodes[i].reply != NULL;
+        has_answer |= admin_status_has_answer(&view->status);
         goes_on = (!has_map && awaits_name(stop, &wait)) || (!has_answer && calls < calls_max);
         admin_status_free(&view->status);
     }

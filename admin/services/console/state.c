@@ -100,11 +100,7 @@ static void deadline_add(json_t *json, const struct admin_status *status, uint32
 static json_t *node_json(const struct admin_status *status, const struct cluster_map_node *node,
                          uint64_t at_ms)
 {
-    const Torc__Wire__StatusReply *reply = NULL;
-    for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == node->id)
-            reply = status->nodes[i].reply;
-    }
+    const Torc__Wire__StatusReply *reply = admin_status_reply(status, node->id);
     json_t *json =
         ADMIN_JSON("node", node->id, "address", admin_console_text(node->address), "state",
                    node->state == CLUSTER_NODE_ACTIVE     ? "active"

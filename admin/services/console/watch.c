@@ -53,15 +53,11 @@ static bool shards_choose(struct txn_asking *asking, const struct cluster_map *m
     const Torc__Wire__ReplicaStatus *taken[TXN_SHARDS_MAX / 2];
     for (size_t count = 0; count < TXN_SHARDS_MAX / 2; count++) {
         const Torc__Wire__ReplicaStatus *oldest = NULL;
-        for (size_t i = 0; i < status->count; i++) {
-            const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-            for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-                const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-                bool is_older = replica->lock_age_ms > (oldest == NULL ? 0 : oldest->lock_age_ms);
-                for (size_t k = 0; k < count; k++)
-                    is_older = is_older && taken[k] != replica;
-                oldest = is_older ? replica : oldest;
-            }
+        for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+            bool is_older = at.replica->lock_age_ms > (oldest == NULL ? 0 : oldest->lock_age_ms);
+            for (size_t k = 0; k < count; k++)
+                is_older = is_older && taken[k] != at.replica;
+            oldest = is_older ? at.replica : oldest;
         }
         if (oldest == NULL)
             break;
@@ -204,7 +200,7 @@ char *admin_watch_look(struct admin_watch *watch)
     uint64_t at_ms = base_clock_ms(CLOCK_REALTIME);
     admin_view_refresh(&watch->view);
     address_renew(watch);
-    json_t *state = admin_health_is_known(&watch->view.status)
+    json_t *state = admin_status_has_answer(&watch->view.status)
                         ? admin_console_state(&watch->view, at_ms)
                         : NULL;
     if (state != NULL)

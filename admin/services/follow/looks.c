@@ -258,17 +258,8 @@ bool admin_finish_is_open(struct finish *finish)
 
 const Torc__Wire__ToolReport *admin_finish_follower_report(struct admin_view *view)
 {
-    const Torc__Wire__ToolReport *newest = NULL;
     admin_view_refresh_patiently(view);
-    for (size_t i = 0; i < view->status.count; i++) {
-        const Torc__Wire__StatusReply *reply = view->status.nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_tools; j++) {
-            if (reply->tools[j]->kind == TORC__WIRE__TOOL_REPORT__KIND__IMPORT &&
-                (newest == NULL || reply->tools[j]->age_ms < newest->age_ms))
-                newest = reply->tools[j];
-        }
-    }
-    return newest;
+    return admin_status_tool(&view->status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT);
 }
 
 const char *admin_finish_follower_trouble(struct admin_view *view)

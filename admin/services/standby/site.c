@@ -145,15 +145,9 @@ void admin_site_announce(struct admin_site *site, const char *phase)
 
 bool admin_site_has_loader(const struct admin_site *site)
 {
-    for (uint32_t at = 0; at < site->view.map.node_count; at++) {
-        const Torc__Wire__StatusReply *reply = site->view.replies[at];
-        for (size_t i = 0; reply != NULL && i < reply->n_tools; i++) {
-            if (reply->tools[i]->kind == TORC__WIRE__TOOL_REPORT__KIND__STANDBY &&
-                reply->tools[i]->age_ms < REPORT_LIFE_MS)
-                return true;
-        }
-    }
-    return false;
+    const Torc__Wire__ToolReport *report =
+        admin_status_tool(&site->view.status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY);
+    return report != NULL && report->age_ms < REPORT_LIFE_MS;
 }
 
 uint64_t admin_site_key_count(const struct admin_site *site)

@@ -58,6 +58,16 @@ void admin_word_write(const char *word, FILE *out)
     fputc('\'', out);
 }
 
+struct admin_text admin_word(const char *word)
+{
+    struct admin_text text = {""};
+    FILE *out = fmemopen(text.text, sizeof(text.text) - 1, "w");
+    TORC_ASSERT(out != NULL);
+    admin_word_write(word, out);
+    fclose(out);
+    return text;
+}
+
 /* A few commands name their clusters in other ways. The first entry that matches counts. */
 static bool takes_option(const char *command, const char *name)
 {

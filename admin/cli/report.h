@@ -29,6 +29,8 @@ const char *admin_command_begin(const char *text, size_t *ret_replaced);
 
 /* Writes a word as a shell takes it, in quotes if it needs them. */
 void admin_word_write(const char *word, FILE *out);
+/* Returns the same, for a word that is short, such as a path. */
+struct admin_text admin_word(const char *word);
 
 /* Writes a command of torc-admin that has `size` bytes, and completes it as described above. */
 void admin_command_write(const char *command, size_t size, FILE *out);

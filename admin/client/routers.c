@@ -5,6 +5,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/text.h"
+#include "admin/client/target.h"
 #include "lib/base/assert.h"
 #include "lib/net/address.h"
 
@@ -28,10 +29,8 @@ static void address_choose(struct admin_router *router)
     const char *host = !net_address_is_wildcard(address) ? ""
                        : is_remote(router->peer)         ? router->peer
                                                          : report->host;
-    char joined[NET_ADDRESS_TEXT_SIZE];
     ADMIN_STORE(router->address, "%.*s", (int)sizeof(router->address) - 1,
-                host[0] == '\0' ? address
-                                : net_address_join(host, net_address_port(address), joined));
+                host[0] == '\0' ? address : admin_address(host, net_address_port(address)).text);
 }
 
 bool admin_router_has_name(const struct admin_router *router, const char *name)

@@ -146,21 +146,19 @@ static struct admin_text cluster_text(const struct admin_status *status,
     return text;
 }
 
-bool admin_births_text(const struct admin_status *status, char ret_text[ADMIN_BIRTHS_TEXT_SIZE])
+struct admin_text admin_births_text(const struct admin_status *status)
 {
     size_t at = 0;
     while (at < status->count && !status->nodes[at].younger)
         at++;
     if (at == status->count)
-        return false;
+        return admin_text("");
     struct admin_text older = cluster_text(status, &status->birth);
-    admin_store(
-        ret_text, ADMIN_BIRTHS_TEXT_SIZE,
+    return admin_text(
         "two clusters have the same id: the one shown here, %s, and a younger one, %s. Clients "
         "may have written to the younger one: copy what is needed from it, then stop its "
         "nodes for good, and start routers again that refuse to serve. " ADMIN_BIRTH_HELP,
         older.text, cluster_text(status, &status->nodes[at].birth).text);
-    return true;
 }
 
 /* ---- The nodes of the map ---- */

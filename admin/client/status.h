@@ -61,10 +61,9 @@ void admin_status_free(struct admin_status *status);
  */
 bool admin_births_part(struct admin_status *status);
 
-enum { ADMIN_BIRTHS_TEXT_SIZE = 1024 };
 /* Describes the two clusters with this id: when each was made, its nodes, and what the operator can
- * do. Returns false if there is only one. */
-bool admin_births_text(const struct admin_status *status, char ret_text[ADMIN_BIRTHS_TEXT_SIZE]);
+ * do. Empty: there is only one. */
+struct admin_text admin_births_text(const struct admin_status *status);
 
 /*
  * Visits the nodes that have answered, or all replicas that these report:

@@ -11,6 +11,7 @@
 #include "admin/client/map.h"
 #include "admin/client/name_wait.h"
 #include "lib/base/hex.h"
+#include "lib/net/address.h"
 #include "ring/cluster/addresses.h"
 
 enum { MAP_TIMEOUT_MS = 2000 };
@@ -37,6 +38,25 @@ bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id)
     const struct base_bytes digits = base_bytes_of(text, size);
     return base_hex_is_lower(digits, 2 * WIRE_ID_SIZE) &&
            base_hex_read(digits, WIRE_ID_SIZE, ret_id->bytes);
+}
+
+struct admin_text admin_address_host(const char *address)
+{
+    char host[NET_ADDRESS_HOST_SIZE];
+    return admin_text("%s", net_address_host(address, host));
+}
+
+struct admin_text admin_address(const char *host, unsigned port)
+{
+    char address[NET_ADDRESS_TEXT_SIZE];
+    return admin_text("%s", net_address_join(host, port, address));
+}
+
+struct admin_text admin_key_text(const uint8_t key[NET_KEY_SIZE])
+{
+    struct admin_text text;
+    base_hex_write(key, NET_KEY_SIZE, text.text);
+    return text;
 }
 
 struct admin_text admin_id_text(const uint8_t *bytes, size_t size)

@@ -87,4 +87,9 @@ bool admin_address_is_lost(const char *address);
 bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id);
 struct admin_text admin_id_text(const uint8_t *bytes, size_t size);
 
+/* These return what net_address_host, net_address_join and net_key_text write. */
+struct admin_text admin_address_host(const char *address);
+struct admin_text admin_address(const char *host, unsigned port);
+struct admin_text admin_key_text(const uint8_t key[NET_KEY_SIZE]);
+
 #endif /* TORC_ADMIN_CLIENT_TARGET_H */

@@ -559,9 +559,8 @@ static bool runs_already(const struct up *up)
 {
     static struct admin_dev dev;
     struct admin_run run;
-    char path[PATH_MAX];
     /* Only the normal start reports a directory that is no cluster's. */
-    if (snprintf(path, sizeof(path), "%s/run.json", up->dir) >= PATH_MAX || access(path, F_OK) != 0)
+    if (access(admin_path(up->dir, "run.json").text, F_OK) != 0)
         return false;
     if (admin_dev_load(up->dir, &dev) != ADMIN_DEV_FOUND || dev.phase != ADMIN_DEV_READY)
         return false;

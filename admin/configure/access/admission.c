@@ -110,8 +110,6 @@ int admin_password_check(const char *path)
 /* The password goes through the environment, since other users can read a process's arguments. */
 void admin_admission_print_client(const char *password_path, const char *authority_path, FILE *out)
 {
-    (void)fputs("REDISCLI_AUTH=$(cat ", out);
-    admin_word_write(password_path, out);
-    (void)fputs(") redis-cli --tls --cacert ", out);
-    admin_word_write(authority_path, out);
+    fprintf(out, "REDISCLI_AUTH=$(cat %s) redis-cli --tls --cacert %s",
+            admin_word(password_path).text, admin_word(authority_path).text);
 }

@@ -32,13 +32,12 @@ static struct admin_target target;
 /* Gets the map and the record. Call job_close in any case. */
 static int job_open(struct job *job)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     access_record_init(&job->record, base_allocator_system());
     int code = admin_target_find(&job->where, &target);
     if (code == 0)
         code = admin_target_map(&target, &job->map);
-    if (code == 0 && admin_access_read(job->map, &job->record, text) != TORC_OK)
-        code = admin_fail("%s", text);
+    if (code == 0)
+        code = admin_access_read_or_fail(job->map, &job->record);
     return code;
 }
 
@@ -53,10 +52,7 @@ static void job_close(struct job *job)
 static bool report(const struct job *job, const char *done, const char *meanwhile)
 {
     static struct admin_access_survey survey;
-    struct net_key half;
-    char text[NET_KEY_TEXT_SIZE];
     FILE *out = admin_out();
-    memcpy(half.bytes, job->key.key, NET_KEY_SIZE);
     bool all = admin_access_await(job->map, job->version, &survey);
     fprintf(out, "The key '%s' with the role %s is %s.%s\n", job->key.name,
             access_role_name(job->key.role), done, all ? " All nodes have confirmed it." : "");
@@ -74,7 +70,7 @@ static bool report(const struct job *job, const char *done, const char *meanwhil
                     meanwhile);
     if (admin_is_json)
         admin_json_print(ADMIN_JSON("name", job->key.name, "role", access_role_name(job->key.role),
-                                    "public_key", net_key_text(&half, text), "version",
+                                    "public_key", admin_key_text(job->key.key).text, "version",
                                     job->version, "unconfirmed_nodes", json_incref(unconfirmed)));
     json_decref(unconfirmed);
     admin_access_survey_fini(&survey);

@@ -20,17 +20,10 @@ struct listing {
     struct admin_access_survey survey;
 };
 
-static const char *key_text(const uint8_t *bytes, char text[NET_KEY_TEXT_SIZE])
+/* Empty: the caller has named no key. */
+static struct admin_text caller_key(const Torc__Wire__KeylessCaller *caller)
 {
-    struct net_key key;
-    memcpy(key.bytes, bytes, NET_KEY_SIZE);
-    return net_key_text(&key, text);
-}
-
-/* NULL: the caller has named no key. */
-static const char *caller_key(const Torc__Wire__KeylessCaller *caller, char text[NET_KEY_TEXT_SIZE])
-{
-    return caller->key.len == NET_KEY_SIZE ? key_text(caller->key.data, text) : NULL;
+    return caller->key.len == NET_KEY_SIZE ? admin_key_text(caller->key.data) : admin_text("");
 }
 
 static size_t caller_count(const struct admin_access_node *node)
@@ -42,7 +35,6 @@ static size_t caller_count(const struct admin_access_node *node)
 
 static void print_node(const struct admin_access_node *node, uint64_t version)
 {
-    char text[NET_KEY_TEXT_SIZE];
     printf("node %u at %s", node->id, node->address);
     if (node->reply != NULL)
         printf(" %s, and", node->reply->checks_keys ? "checks keys"
@@ -53,17 +45,16 @@ static void print_node(const struct admin_access_node *node, uint64_t version)
                         : admin_access_obstacle(node, version));
     for (size_t i = 0; i < caller_count(node); i++) {
         const Torc__Wire__KeylessCaller *caller = node->reply->keyless[i];
-        const char *key = caller_key(caller, text);
+        const struct admin_text key = caller_key(caller);
         printf("  a caller from %s has %s%s (last heard %s ago)\n",
                caller->address[0] == '\0' ? "an unknown address" : caller->address,
-               key == NULL ? "no key" : "a key that is not in this list: ", key == NULL ? "" : key,
+               key.text[0] == '\0' ? "no key" : "a key that is not in this list: ", key.text,
                admin_duration(caller->silent_ms).text);
     }
 }
 
 static void print_listing(const struct listing *listing)
 {
-    char text[NET_KEY_TEXT_SIZE];
     struct admin_table table = admin_table("name\trole\tpublic key");
     if (listing->record.key_count == 0)
         puts("The cluster has no access keys.");
@@ -71,7 +62,7 @@ static void print_listing(const struct listing *listing)
     for (uint32_t i = 0; i < listing->record.key_count; i++) {
         const struct access_key *key = &listing->by_name[i];
         admin_table_row(&table, "%s\t%s\t%s", key->name, access_role_name(key->role),
-                        key_text(key->key, text));
+                        admin_key_text(key->key).text);
     }
     admin_table_print(&table, stdout);
     putchar('\n');
@@ -93,12 +84,11 @@ static json_t *node_json(const struct admin_access_node *node, uint64_t version)
 
 static json_t *listing_json(const struct listing *listing)
 {
-    char text[NET_KEY_TEXT_SIZE];
     json_t *keys = json_array(), *nodes = json_array(), *callers = json_array();
     for (uint32_t i = 0; i < listing->record.key_count; i++) {
         const struct access_key *key = &listing->by_name[i];
         ADMIN_JSON_APPEND(keys, "name", key->name, "role", access_role_name(key->role),
-                          "public_key", key_text(key->key, text));
+                          "public_key", admin_key_text(key->key).text);
     }
     for (size_t n = 0; n < listing->survey.count; n++) {
         const struct admin_access_node *node = &listing->survey.nodes[n];
@@ -107,7 +97,8 @@ static json_t *listing_json(const struct listing *listing)
             const Torc__Wire__KeylessCaller *caller = node->reply->keyless[i];
             ADMIN_JSON_APPEND(callers, "node", node->id, "address",
                               admin_json_escaped(base_bytes_text(caller->address)), "public_key",
-                              caller_key(caller, text), "silent_ms", caller->silent_ms);
+                              admin_json_label(caller_key(caller).text), "silent_ms",
+                              caller->silent_ms);
         }
     }
     return ADMIN_JSON("version", listing->record.version, "keys", keys, "nodes", nodes,
@@ -137,9 +128,8 @@ static void survey_callers(const struct cluster_map *map, struct admin_access_su
 
 static int list(const struct cluster_map *map, bool json, struct listing *listing)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    if (admin_access_read(map, &listing->record, text) != TORC_OK)
-        return admin_fail("%s", text);
+    if (admin_access_read_or_fail(map, &listing->record) != 0)
+        return 1;
     for (uint32_t i = 0; i < listing->record.key_count; i++)
         listing->by_name[i] = listing->record.keys[i];
     qsort(listing->by_name, listing->record.key_count, sizeof(listing->by_name[0]), compare_names);

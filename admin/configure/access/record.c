@@ -147,6 +147,12 @@ enum torc_status admin_access_read(const struct cluster_map *map, struct access_
     return record_read(map, true /* wants_keys */, record, ret_text);
 }
 
+int admin_access_read_or_fail(const struct cluster_map *map, struct access_record *record)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    return admin_access_read(map, record, text) == TORC_OK ? 0 : admin_fail("%s", text);
+}
+
 enum torc_status admin_access_read_users(const struct cluster_map *map,
                                          struct access_record *record,
                                          char ret_text[ADMIN_PLACE_TEXT_SIZE])
@@ -171,10 +177,7 @@ enum torc_status admin_access_change(const struct cluster_map *map,
                                      char ret_text[ADMIN_PLACE_TEXT_SIZE], uint64_t *ret_version)
 {
     uint64_t deadline_ms = admin_now_ms() + ADMIN_PLACE_TIMEOUT_MS;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
-    place.change_access = change;
+    const Torc__Wire__Place place = ADMIN_PLACE(CHANGE_ACCESS, change_access, change);
     struct access_record record;
     access_record_init(&record, base_allocator_system());
     enum torc_status status;

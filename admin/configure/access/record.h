@@ -37,7 +37,9 @@ bool admin_access_await(const struct cluster_map *map, uint64_t version,
  * TORC_TIMEOUT: no node that answers has the map's version. */
 enum torc_status admin_access_read(const struct cluster_map *map, struct access_record *record,
                                    char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
-/* The same without the access keys, so the role `backup` is enough. */
+/* The same. Returns 0, or 1 after it has printed the reason. */
+int admin_access_read_or_fail(const struct cluster_map *map, struct access_record *record);
+/* As admin_access_read, but without the access keys, so the role `backup` is enough. */
 enum torc_status admin_access_read_users(const struct cluster_map *map,
                                          struct access_record *record,
                                          char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;

@@ -11,17 +11,11 @@
 /* A profile may lie in a huge directory, and `status` must stay quick. */
 enum { ENTRIES_MAX = 2000, ID_DIGITS = 2 * NET_CLUSTER_ID_SIZE };
 
-static bool path_make(const char *dir, const char *name, char ret_path[PATH_MAX])
-{
-    return snprintf(ret_path, PATH_MAX, "%s/%s", dir, name) < PATH_MAX;
-}
-
 uint64_t admin_sites_own(const char *profile)
 {
     static struct net_cluster_file file;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
-    return path_make(profile, "cluster.yaml", path) &&
-                   net_cluster_file_read(path, error, &file) == TORC_OK
+    char error[NET_KEY_ERROR_SIZE];
+    return net_cluster_file_read(admin_path(profile, "cluster.yaml").text, error, &file) == TORC_OK
                ? admin_sites_tag(file.cluster)
                : 0;
 }
@@ -31,11 +25,9 @@ static size_t ids_read(const char *profile, char error[NET_KEY_ERROR_SIZE],
                        struct wire_id ret_ids[ADMIN_SITES_MAX])
 {
     static struct net_small_file file;
-    char path[PATH_MAX];
     size_t count = 0;
-    enum torc_status status = path_make(profile, "sites", path)
-                                  ? net_small_file_read_text(path, error, &file)
-                                  : TORC_NOT_FOUND;
+    enum torc_status status =
+        net_small_file_read_text(admin_path(profile, "sites").text, error, &file);
     if (status == TORC_OK || status == TORC_NOT_FOUND)
         error[0] = '\0';
     if (status != TORC_OK)
@@ -74,7 +66,6 @@ bool admin_sites_add(const char *profile, const uint8_t id[NET_CLUSTER_ID_SIZE],
                      const struct net_file_owner *owner, char error[NET_KEY_ERROR_SIZE])
 {
     struct wire_id ids[ADMIN_SITES_MAX + 1];
-    char path[PATH_MAX];
     size_t count = ids_read(profile, error, ids);
     if (error[0] != '\0') /* A new file would lose its sites. */
         return false;
@@ -85,15 +76,15 @@ bool admin_sites_add(const char *profile, const uint8_t id[NET_CLUSTER_ID_SIZE],
     /* Each rehearsal with a new standby adds a line, so a full file drops its oldest. */
     for (size_t i = count > ADMIN_SITES_MAX; i < count; i++)
         base_builder_format(&text, "%s\n", admin_id_text(ids[i].bytes, NET_CLUSTER_ID_SIZE).text);
-    (void)path_make(profile, "sites", path);
     enum torc_status status =
-        net_small_file_replace(path, base_builder_bytes(&text), S_IRUSR | S_IWUSR, owner, error);
+        net_small_file_replace(admin_path(profile, "sites").text, base_builder_bytes(&text),
+                               S_IRUSR | S_IWUSR, owner, error);
     base_builder_fini(&text);
     return status == TORC_OK;
 }
 
-/* Writes "/etc/sites/" for "/etc/sites/dr", and "" for "dr". So a neighbour's path looks as the operator types it. */
-static void parent_write(const char *profile, char ret_parent[PATH_MAX])
+/* Returns "/etc/sites/" for "/etc/sites/dr", and "" for "dr". So a neighbour's path looks as the operator types it. */
+static struct admin_text parent_of(const char *profile)
 {
     size_t end = strlen(profile);
     while (end > 1 && profile[end - 1] == '/')
@@ -102,29 +93,29 @@ static void parent_write(const char *profile, char ret_parent[PATH_MAX])
     while (begin > 0 && profile[begin - 1] != '/')
         begin--;
     if (strspn(profile + begin, ".") == end - begin)
-        admin_store(ret_parent, PATH_MAX, "%.*s/../", (int)end, profile);
-    else
-        admin_store(ret_parent, PATH_MAX, "%.*s", (int)begin, profile);
+        return admin_text("%.*s/../", (int)end, profile);
+    return admin_text("%.*s", (int)begin, profile);
 }
 
 bool admin_sites_find(const char *profile, uint64_t tag, char ret_dir[PATH_MAX])
 {
-    char parent[PATH_MAX], dir[PATH_MAX], path[PATH_MAX];
+    char dir[PATH_MAX];
     struct stat own, other, ca;
     time_t newest = 0;
     bool is_found = false;
-    parent_write(profile, parent);
-    DIR *entries =
-        tag != 0 && stat(profile, &own) == 0 ? opendir(parent[0] != '\0' ? parent : ".") : NULL;
+    const struct admin_text parent = parent_of(profile);
+    DIR *entries = tag != 0 && stat(profile, &own) == 0
+                       ? opendir(parent.text[0] != '\0' ? parent.text : ".")
+                       : NULL;
     if (entries == NULL)
         return false;
     const struct dirent *entry;
     for (size_t seen = 0; seen < ENTRIES_MAX && (entry = readdir(entries)) != NULL; seen++) {
         /* The advice is to copy that profile's CA, so no other user may be able to plant one. */
         if (entry->d_name[0] == '.' ||
-            snprintf(dir, sizeof(dir), "%s%s", parent, entry->d_name) >= PATH_MAX ||
+            snprintf(dir, sizeof(dir), "%s%s", parent.text, entry->d_name) >= PATH_MAX ||
             lstat(dir, &other) != 0 || other.st_uid != own.st_uid ||
-            !path_make(dir, "ca.crt", path) || stat(path, &ca) != 0 || admin_sites_own(dir) != tag)
+            stat(admin_path(dir, "ca.crt").text, &ca) != 0 || admin_sites_own(dir) != tag)
             continue;
         /* A copy such as prod.saved has the longer name. */
         if (!is_found || ca.st_mtime > newest ||

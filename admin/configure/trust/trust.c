@@ -29,11 +29,8 @@ bool admin_trust_is_profile_ca(const char *name, uint64_t *ret_tag)
 
 void admin_trust_command_write(const char *standby_profile, const char *source_profile, FILE *out)
 {
-    fputs("`torc-admin cluster cert --profile ", out);
-    admin_word_write(standby_profile, out);
-    fputs(" --standby-of ", out);
-    admin_word_write(source_profile, out);
-    fputc('`', out);
+    fprintf(out, "`torc-admin cluster cert --profile %s --standby-of %s`",
+            admin_word(standby_profile).text, admin_word(source_profile).text);
 }
 
 /* NULL: the profile has no usable certificate. */
@@ -134,10 +131,9 @@ static bool lacks_invite(const struct tls_context *standby, const char *profile,
             continue;
         fprintf(out,
                 "clients of the source may not trust this standby: the router at %s has another "
-                "certificate than %s/tls.crt. Run `torc-admin cluster invite --profile ",
-                router->address, profile);
-        admin_word_write(profile, out);
-        fputs("`" THEN_INSTALL, out);
+                "certificate than %s/tls.crt. Run `torc-admin cluster invite --profile "
+                "%s`" THEN_INSTALL,
+                router->address, profile, admin_word(profile).text);
         return true;
     }
     return false;

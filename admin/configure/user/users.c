@@ -18,13 +18,12 @@ enum { STALE_PAUSE_MS = 20 };
 
 int admin_users_open(struct admin_users *users, const struct admin_target_options *where)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     access_record_init(&users->record, base_allocator_system());
     int code = admin_target_find(where, &users->target);
     if (code == 0)
         code = admin_target_map(&users->target, &users->map);
-    if (code == 0 && admin_access_read(users->map, &users->record, text) != TORC_OK)
-        code = admin_fail("%s", text);
+    if (code == 0)
+        code = admin_access_read_or_fail(users->map, &users->record);
     return code;
 }
 
@@ -97,7 +96,6 @@ void admin_users_warn(const struct admin_users *users)
 static enum torc_status change_send(const struct admin_users *users,
                                     char text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
 {
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
     change.version = users->record.version;
     change.n_set_users = users->set_names.count;
@@ -115,9 +113,7 @@ static enum torc_status change_send(const struct admin_users *users,
         struct base_bytes name = users->deleted.items[i].word;
         change.delete_users[i] = (ProtobufCBinaryData){name.size, (uint8_t *)name.data};
     }
-    place.id = 1;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
-    place.change_access = &change;
+    const Torc__Wire__Place place = ADMIN_PLACE(CHANGE_ACCESS, change_access, &change);
     enum torc_status status =
         admin_place_repeated(users->map, &place, ADMIN_PLACE_TIMEOUT_MS, text, ret_repeated);
     free(set);

@@ -3,15 +3,14 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
+
 enum { KEEP_INTERVAL_US = 4000000 }; /* Nodes wait at least five times as long. */
 
 enum admin_step cut_fail(struct cut_failure *failure, const char *format, ...)
 {
-    va_list arguments;
-    va_start(arguments, format);
     if (failure->text[0] == '\0')
-        vsnprintf(failure->text, sizeof(failure->text), format, arguments);
-    va_end(arguments);
+        ADMIN_FORMAT(failure->text, format);
     return ADMIN_FAILED;
 }
 

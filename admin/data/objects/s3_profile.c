@@ -12,6 +12,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 #include "lib/base/number.h"
 #include "lib/base/text.h"
@@ -36,11 +37,8 @@ struct sources {
 __attribute__((format(printf, 2, 3))) static void fail(struct sources *sources, const char *format,
                                                        ...)
 {
-    va_list arguments;
-    va_start(arguments, format);
     if (sources->failure[0] == '\0')
-        vsnprintf(sources->failure, ADMIN_OBJECTS_FAILURE_SIZE, format, arguments);
-    va_end(arguments);
+        ADMIN_FORMAT_SIZED(sources->failure, ADMIN_OBJECTS_FAILURE_SIZE, format);
 }
 
 /* ---- One section of a file ---- */

@@ -6,8 +6,6 @@
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
 #include "admin/client/names.h"
-#include "lib/base/assert.h"
-#include "lib/net/address.h"
 
 enum { HOSTS_SIZE = 280, PATH_SIZE = 128 };
 
@@ -52,26 +50,23 @@ static bool is_in_pods(struct admin_pod *ret_first)
     return advised.count > 0 && admin_names_pod(advised.addresses[0], ret_first);
 }
 
-/* Returns the host of the address, or NULL if the operator has no profile, or ssh should not get that name. */
-static const char *ssh_host(const char *address, char text[CLUSTER_HOST_SIZE])
+/* Returns the host of the address. Empty: the operator has no profile, or ssh should not get that name. */
+static struct admin_text ssh_host(const char *address)
 {
-    net_address_host(address, text);
-    return admin_keys_profile() != NULL && admin_names_is_plain(text) ? text : NULL;
+    const struct admin_text host = admin_address_host(address);
+    return admin_keys_profile() != NULL && admin_names_is_plain(host.text) ? host : admin_text("");
 }
 
 /* Returns the profile's directory as a shell takes it. */
-static const char *profile_word(char text[PATH_SIZE])
+static struct admin_text profile_word(void)
 {
-    FILE *out = fmemopen(text, PATH_SIZE, "w");
-    TORC_ASSERT(out != NULL);
-    admin_word_write(admin_keys_profile(), out);
-    const bool fits = ftell(out) < PATH_SIZE - 1;
-    return fclose(out) == 0 && fits ? text : "PROFILE";
+    const struct admin_text word = admin_word(admin_keys_profile());
+    return strlen(word.text) < PATH_SIZE - 1 ? word : admin_text("PROFILE");
 }
 
 struct admin_text admin_advice_start(const char *address)
 {
-    char host[CLUSTER_HOST_SIZE];
+    const struct admin_text host = ssh_host(address);
     struct admin_pod pod;
     const size_t process = admin_advice_dev_process(address);
     if (is_dev_router(address))
@@ -82,22 +77,23 @@ struct admin_text admin_advice_start(const char *address)
         return admin_text("run `kubectl describe pod %s --namespace %s`", pod.name, pod.namespace);
     if (is_in_pods(&pod))
         return admin_text("find its pod with " LIST_PODS, pod.namespace);
-    if (ssh_host(address, host) == NULL)
+    if (host.text[0] == '\0')
         return admin_text("start it again");
-    return admin_text("run `ssh %s sudo torc-setup start`", host);
+    return admin_text("run `ssh %s sudo torc-setup start`", host.text);
 }
 
 struct admin_text admin_advice_start_router(const struct admin_machines *machines)
 {
-    char host[CLUSTER_HOST_SIZE];
     struct admin_pod pod;
     if (advised.dev)
         return admin_text("start a router with `torc-admin dev restart r1`");
     if (is_in_pods(&pod))
         return admin_text("look at the routers' pods with " LIST_PODS, pod.namespace);
-    if (machines->routers.count == 0 || ssh_host(machines->routers.list[0].address, host) == NULL)
+    const struct admin_text host =
+        machines->routers.count == 0 ? admin_text("") : ssh_host(machines->routers.list[0].address);
+    if (host.text[0] == '\0')
         return admin_text("start a router");
-    return admin_text("start a router with `ssh %s sudo torc-setup start`", host);
+    return admin_text("start a router with `ssh %s sudo torc-setup start`", host.text);
 }
 
 /* Without a name the command would forget all routers that are down. */
@@ -115,7 +111,6 @@ static bool hosts_write(const struct admin_machines *machines, bool with_nodes,
     hosts[0] = '\0';
     for (const struct admin_machine *machine = machines->list;
          machine < machines->list + machines->count; machine++) {
-        char host[CLUSTER_HOST_SIZE];
         size_t at = 0;
         if (machine->routers_up == 0 || (machine->nodes > 0) != with_nodes)
             continue;
@@ -126,16 +121,17 @@ static bool hosts_write(const struct admin_machines *machines, bool with_nodes,
         for (size_t i = 0; i < machines->status->count; i++)
             address =
                 machines->of_node[i] == machine ? machines->status->nodes[i].address : address;
-        if (ssh_host(address, host) == NULL || strlen(hosts) + strlen(host) + 2 > HOSTS_SIZE)
+        const struct admin_text host = ssh_host(address);
+        if (host.text[0] == '\0' || strlen(hosts) + strlen(host.text) + 2 > HOSTS_SIZE)
             return false;
-        admin_append(hosts, HOSTS_SIZE, " %s", host);
+        admin_append(hosts, HOSTS_SIZE, " %s", host.text);
     }
     return true;
 }
 
 struct admin_text admin_advice_renew(const struct admin_machines *machines)
 {
-    char hosts[2][HOSTS_SIZE], profile[PATH_SIZE];
+    char hosts[2][HOSTS_SIZE];
     struct admin_pod pod;
     if (is_in_pods(&pod))
         return admin_text(
@@ -151,7 +147,7 @@ struct admin_text admin_advice_renew(const struct admin_machines *machines)
         if (hosts[i][0] != '\0')
             admin_text_add(&text,
                            ", then `for host in%s; do ssh $host sudo torc-setup <%s/%s; done`",
-                           hosts[i], profile_word(profile), i == 0 ? "invite" : "invite-router");
+                           hosts[i], profile_word().text, i == 0 ? "invite" : "invite-router");
     }
     return text;
 }
@@ -159,8 +155,7 @@ struct admin_text admin_advice_renew(const struct admin_machines *machines)
 /* admin_print adds no option to `init`, whose --nodes has another form. */
 struct admin_text admin_advice_init(void)
 {
-    char profile[PATH_SIZE];
     if (admin_keys_profile() == NULL)
         return admin_text("run `torc-admin init`");
-    return admin_text("run `torc-admin init --profile %s`", profile_word(profile));
+    return admin_text("run `torc-admin init --profile %s`", profile_word().text);
 }

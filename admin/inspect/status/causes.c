@@ -85,7 +85,7 @@ static void sentence_add(const struct admin_causes *causes, enum admin_code code
         if (causes->of_kind[i] == cause->code && causes->health->kinds[i].first.code == code)
             admin_problem_kind_merge(&whole, &causes->health->kinds[i]);
     }
-    admin_title_add(&whole, causes->machines, cause->title);
+    admin_title_add(&whole, causes->machines, &cause->title);
 }
 
 static struct admin_cause cause_of(const struct admin_causes *causes, enum admin_code code)
@@ -101,10 +101,10 @@ static struct admin_cause cause_of(const struct admin_causes *causes, enum admin
     }
     sentence_add(causes, code, &cause);
     if (outage != code) {
-        ADMIN_APPEND(cause.title, ", so ");
+        admin_text_add(&cause.title, ", so ");
         sentence_add(causes, outage, &cause);
     }
-    cause.title[0] = (char)toupper((unsigned char)cause.title[0]);
+    cause.title.text[0] = (char)toupper((unsigned char)cause.title.text[0]);
     return cause;
 }
 
@@ -180,8 +180,9 @@ static json_t *cause_json(const struct admin_causes *causes, const struct admin_
                                   json_integer((json_int_t)i));
     }
     return ADMIN_JSON("code", admin_code_row(cause->code)->code, "title",
-                      admin_json_label(cause->title), "health", admin_health_name(cause->state),
-                      "machines", machines, "problems", problems, "effects", effects);
+                      admin_json_label(cause->title.text), "health",
+                      admin_health_name(cause->state), "machines", machines, "problems", problems,
+                      "effects", effects);
 }
 
 json_t *admin_causes_json(const struct admin_causes *causes)

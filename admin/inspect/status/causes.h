@@ -16,7 +16,7 @@
 struct admin_cause {
     enum admin_code code;
     enum admin_health_state state; /* The worst of its problems and effects. */
-    char title[ADMIN_TITLE_SIZE];  /* A sentence without a full stop. */
+    struct admin_text title;       /* A sentence without a full stop. */
 };
 
 struct admin_causes {

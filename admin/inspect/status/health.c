@@ -21,7 +21,6 @@
 #include "admin/inspect/status/room.h"
 #include "admin/inspect/status/routers.h"
 #include "admin/inspect/status/settings.h"
-#include "admin/inspect/status/trust.h"
 #include "lib/base/advice.h"
 #include "lib/net/address.h"
 #include "lib/wire/op.h"
@@ -725,9 +724,9 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
 
 static void births_judge(const struct admin_status *status, struct admin_health *health)
 {
-    char text[ADMIN_BIRTHS_TEXT_SIZE];
-    if (admin_births_text(status, text))
-        admin_health_add(health, admin_about_cluster(ADMIN_CLUSTER_ID_SHARED), "%s", text);
+    const struct admin_text text = admin_births_text(status);
+    if (text.text[0] != '\0')
+        admin_health_add(health, admin_about_cluster(ADMIN_CLUSTER_ID_SHARED), "%s", text.text);
 }
 
 static void groups_judge(const struct admin_status *status, struct admin_health *health)
@@ -927,7 +926,6 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
     admin_room_judge(status, ret_health);
     admin_routers_judge(status, ret_health);
     admin_history_judge(status, admin_unix_ms(), ret_health);
-    admin_status_trust_judge(status, ret_health);
     users_judge(status, ret_health);
     admin_notes_add(status, ret_health);
     admin_settings_blame(status, ret_health);

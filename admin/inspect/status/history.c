@@ -1,10 +1,12 @@
 #include "admin/inspect/status/history.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/text.h"
+#include "admin/configure/trust/trust.h"
 #include "admin/data/points/state.h"
 #include "admin/inspect/status/advice.h"
 #include "lib/base/minmax.h"
@@ -507,6 +509,21 @@ static void standby_judge(const struct admin_status *status, const struct tool *
                          work_text(tool).text);
 }
 
+/* Notes that the clients of the source will not trust this standby. That is no problem, since the answer depends on the
+ * operator's files, and the cluster's health must not. */
+static void trust_note(const struct admin_status *status, const struct tool *tool,
+                       struct admin_health *health)
+{
+    const struct admin_trust_pair pair = {.standby = status,
+                                          .standby_profile = admin_keys_profile(),
+                                          .source =
+                                              tool->report != NULL ? tool->report->source : 0};
+    char *flaw = admin_trust_flaw(&pair);
+    if (flaw != NULL)
+        admin_health_note_of_kind(health, "distrust", flaw);
+    free(flaw);
+}
+
 static void import_judge(const struct tool *tool, struct admin_health *health)
 {
     const struct admin_about about = admin_about_cluster(ADMIN_IMPORT_STOPPED);
@@ -537,5 +554,6 @@ void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,
     if (admin_map_is_standby(status->map)) {
         const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
         standby_judge(status, &tool, health);
+        trust_note(status, &tool, health);
     }
 }

@@ -8,7 +8,7 @@
 #include "ring/cluster/spread.h"
 #include "lib/net/address.h"
 
-enum { NUMBERS_SHOWN_MAX = 8, PLACES_SHOWN_MAX = 3, TEXT_SIZE = 2048 };
+enum { NUMBERS_SHOWN_MAX = 8, PLACES_SHOWN_MAX = 3 };
 
 struct kind {
     const char *name, *list; /* "host", "hosts" */
@@ -67,16 +67,17 @@ static bool is_all_on_loopback(const struct cluster_map *map)
 
 /* ---- Warnings ---- */
 
-/* Appends "shard 1" or "shards 1, 2 and 5 more". */
-static void numbers_add(char text[TEXT_SIZE], const char *noun, const json_t *numbers, size_t max)
+/* Returns "shard 1" or "shards 1, 2 and 5 more". */
+static struct admin_text numbers_text(const char *noun, const json_t *numbers, size_t max)
 {
     size_t count = json_array_size(numbers);
-    admin_append(text, TEXT_SIZE, "%s%s", noun, count == 1 ? "" : "s");
+    struct admin_text text = admin_text("%s%s", noun, count == 1 ? "" : "s");
     for (size_t i = 0; i < count && i < max; i++)
-        admin_append(text, TEXT_SIZE, "%s %lld", i == 0 ? "" : ",",
-                     json_integer_value(json_array_get(numbers, i)));
+        admin_text_add(&text, "%s %lld", i == 0 ? "" : ",",
+                       json_integer_value(json_array_get(numbers, i)));
     if (count > max)
-        admin_append(text, TEXT_SIZE, " and %zu more", count - max);
+        admin_text_add(&text, " and %zu more", count - max);
+    return text;
 }
 
 static void warn_of_losses(const json_t *places, const struct kind *kind, json_t *warnings)
@@ -89,10 +90,9 @@ static void warn_of_losses(const json_t *places, const struct kind *kind, json_t
         const json_t *stops = json_object_get(place, "loss_stops");
         if (json_array_size(stops) == 0 || count++ >= PLACES_SHOWN_MAX)
             continue;
-        admin_text_add(&text, "%s %s %s (", count == 1 ? "" : ", or of", kind->name,
-                       admin_json_get_text(place, kind->name));
-        numbers_add(text.text, "shard", stops, NUMBERS_SHOWN_MAX);
-        admin_text_add(&text, " would stop)");
+        admin_text_add(&text, "%s %s %s (%s would stop)", count == 1 ? "" : ", or of", kind->name,
+                       admin_json_get_text(place, kind->name),
+                       numbers_text("shard", stops, NUMBERS_SHOWN_MAX).text);
     }
     if (count > PLACES_SHOWN_MAX)
         admin_text_add(&text, ", or of any of %zu more", count - PLACES_SHOWN_MAX);
@@ -115,12 +115,11 @@ static json_t *judge_crowds(const struct cluster_spread *spread, json_t *warning
     }
     if (json_array_size(groups) == 0)
         return groups;
-    char text[TEXT_SIZE] = "";
-    numbers_add(text, "shard", groups, NUMBERS_SHOWN_MAX);
     json_array_append_new(warnings,
                           json_sprintf("%s %s more replicas on one host or in one zone than "
                                        "necessary; `torc-admin replica balance` fixes that",
-                                       text, json_array_size(groups) == 1 ? "has" : "have"));
+                                       numbers_text("shard", groups, NUMBERS_SHOWN_MAX).text,
+                                       json_array_size(groups) == 1 ? "has" : "have"));
     return groups;
 }
 
@@ -136,8 +135,8 @@ static void warn_of_unused_zones(const struct cluster_spread *spread, json_t *wa
             json_array_append_new(bare, json_integer(map->nodes[at].id));
     }
     if (json_array_size(bare) > 0) {
-        numbers_add(text.text, "node", bare, NUMBERS_SHOWN_MAX);
-        admin_text_add(&text, " %s no zone", json_array_size(bare) == 1 ? "has" : "have");
+        admin_text_add(&text, "%s %s no zone", numbers_text("node", bare, NUMBERS_SHOWN_MAX).text,
+                       json_array_size(bare) == 1 ? "has" : "have");
     } else {
         admin_text_add(&text, "the nodes on host %s are in different zones",
                        cluster_map_find_node(map, spread->zone_spoiler)->host);
@@ -176,9 +175,9 @@ static void print_kind(const json_t *places, const struct kind *kind, FILE *out)
     const json_t *place;
     json_array_foreach(json_object_get(places, kind->list), i, place)
     {
-        char text[TEXT_SIZE] = "";
-        numbers_add(text, "node", json_object_get(place, "nodes"), CLUSTER_MAP_NODES_MAX);
-        (void)fprintf(out, "%s %s: %s\n", kind->name, admin_json_get_text(place, kind->name), text);
+        (void)fprintf(
+            out, "%s %s: %s\n", kind->name, admin_json_get_text(place, kind->name),
+            numbers_text("node", json_object_get(place, "nodes"), CLUSTER_MAP_NODES_MAX).text);
     }
 }
 

@@ -116,14 +116,13 @@ static int rows_compare(const void *left, const void *right)
  * Long names are cut, unless too little of them would be left. */
 static struct widths widths_of(const struct row *rows, size_t count, int columns)
 {
-    char host[CLUSTER_HOST_SIZE];
     struct widths widths = {.machine = wider(0, "machine"), .address = wider(0, "address")};
     bool says_more = false;
     for (const struct row *row = rows; row < rows + count; row++) {
         widths.zone = wider(widths.zone, row->zone);
         widths.machine = wider(widths.machine, row->machine);
         widths.address = wider(widths.address, row->node->address);
-        says_more |= strcmp(net_address_host(row->node->address, host), row->machine) != 0;
+        says_more |= strcmp(admin_address_host(row->node->address).text, row->machine) != 0;
     }
     widths.zone = widths.zone > ZONE_WIDTH_MAX ? ZONE_WIDTH_MAX : widths.zone;
     widths.zone = widths.zone == 0 ? 0 : wider(widths.zone, "zone") + 2;

@@ -9,43 +9,30 @@ enum { NAMED_MAX = 4 };
 
 /* ---- Subjects. Each function returns how many things it has named. ---- */
 
-/* Appends "machine a", "machines a, b and c", or only "7 machines". */
-static size_t names_add(const char *noun, const char *const names[NAMED_MAX], size_t count,
-                        char text[ADMIN_TITLE_SIZE])
+/* Appends "machine a", "machines a, b and c", or only "7 machines". Without names, it takes the numbers. */
+static size_t names_add(const char *noun, const char *const *names, const uint32_t *numbers,
+                        size_t count, struct admin_text *text)
 {
     if (count > NAMED_MAX) {
-        admin_append(text, ADMIN_TITLE_SIZE, "%s %ss", admin_count(count).text, noun);
+        admin_text_add(text, "%s", admin_counted(count, noun).text);
         return count;
     }
-    admin_append(text, ADMIN_TITLE_SIZE, "%s%s", noun, count == 1 ? "" : "s");
-    for (size_t i = 0; i < count; i++) {
-        const char *gap = i + 1 == count ? " and" : ",";
-        admin_append(text, ADMIN_TITLE_SIZE, "%s %.64s", i == 0 ? "" : gap, names[i]);
-    }
+    admin_text_add(text, "%s%s", noun, count == 1 ? "" : "s");
+    for (size_t i = 0; i < count; i++)
+        admin_text_add(text, "%s%.64s", admin_list_gap(i, count),
+                       names != NULL ? names[i] : admin_text("%u", numbers[i]).text);
     return count;
-}
-
-static size_t numbers_add(const char *noun, const uint32_t *numbers, size_t count,
-                          char text[ADMIN_TITLE_SIZE])
-{
-    char digits[NAMED_MAX][sizeof("4294967295")];
-    const char *names[NAMED_MAX] = {0};
-    for (size_t i = 0; i < count && i < NAMED_MAX; i++) {
-        ADMIN_STORE(digits[i], "%u", numbers[i]);
-        names[i] = digits[i];
-    }
-    return names_add(noun, names, count, text);
 }
 
 /* For routers, and for nodes without a number. */
 static size_t unnamed_add(const char *noun, const struct admin_problem_kind *whole,
-                          char text[ADMIN_TITLE_SIZE])
+                          struct admin_text *text)
 {
     if (whole->count > 1)
-        admin_append(text, ADMIN_TITLE_SIZE, "%s %ss", admin_count(whole->count).text, noun);
+        admin_text_add(text, "%s", admin_counted(whole->count, noun).text);
     else
-        admin_append(text, ADMIN_TITLE_SIZE, "a %s%s%.64s", noun,
-                     whole->first.machine[0] == '\0' ? "" : " on ", whole->first.machine);
+        admin_text_add(text, "a %s%s%.64s", noun, whole->first.machine[0] == '\0' ? "" : " on ",
+                       whole->first.machine);
     return whole->count;
 }
 
@@ -94,7 +81,7 @@ static struct hosts hosts_of(const struct admin_problem_kind *whole,
 }
 
 static size_t nodes_add(const struct admin_problem_kind *whole, enum admin_subject subject,
-                        const struct admin_machines *machines, char text[ADMIN_TITLE_SIZE])
+                        const struct admin_machines *machines, struct admin_text *text)
 {
     if (whole->node_count == 0)
         return unnamed_add("node", whole, text);
@@ -106,39 +93,39 @@ static size_t nodes_add(const struct admin_problem_kind *whole, enum admin_subje
                               !(whole->first.code == ADMIN_NODE_SILENT && hosts.any_answers);
     const size_t count = are_machines ? hosts.count : whole->node_count;
     if (zone != NULL && count > 2) {
-        admin_append(text, ADMIN_TITLE_SIZE, "all %zu %s of zone %s", count,
-                     are_machines ? "machines" : "nodes", zone);
+        admin_text_add(text, "all %zu %s of zone %s", count, are_machines ? "machines" : "nodes",
+                       zone);
         return count;
     }
     if (are_machines)
-        names_add("machine", hosts.names, count, text);
+        names_add("machine", hosts.names, NULL /* numbers */, count, text);
     else
-        numbers_add("node", whole->nodes, count, text);
+        names_add("node", NULL /* names */, whole->nodes, count, text);
     if (hosts.count == 1 && !are_machines && machines->count > 1)
-        admin_append(text, ADMIN_TITLE_SIZE, " on %.64s", hosts.first->name);
+        admin_text_add(text, " on %.64s", hosts.first->name);
     if (zone == NULL && hosts.count == 1 && hosts.first->zone[0] != '\0')
         zone = hosts.first->zone;
     if (zone != NULL)
-        admin_append(text, ADMIN_TITLE_SIZE, " in zone %s", zone);
+        admin_text_add(text, " in zone %s", zone);
     return count;
 }
 
 /* ---- The sentence ---- */
 
-static void words_add(const char *words, bool is_plural, char text[ADMIN_TITLE_SIZE])
+static void words_add(const char *words, bool is_plural, struct admin_text *text)
 {
     const char *open = strchr(words, '{');
     if (open == NULL) {
-        admin_append(text, ADMIN_TITLE_SIZE, "%s", words);
+        admin_text_add(text, "%s", words);
         return;
     }
     const char *form = (is_plural ? strchr(open, '|') : open) + 1;
-    admin_append(text, ADMIN_TITLE_SIZE, "%.*s%.*s%s", (int)(open - words), words,
-                 (int)strcspn(form, "|}"), form, strchr(open, '}') + 1);
+    admin_text_add(text, "%.*s%.*s%s", (int)(open - words), words, (int)strcspn(form, "|}"), form,
+                   strchr(open, '}') + 1);
 }
 
 void admin_title_add(const struct admin_problem_kind *whole, const struct admin_machines *machines,
-                     char text[ADMIN_TITLE_SIZE])
+                     struct admin_text *text)
 {
     const struct admin_code_row *row = admin_code_row(whole->first.code);
     size_t count = 1;
@@ -147,7 +134,7 @@ void admin_title_add(const struct admin_problem_kind *whole, const struct admin_
     else if (row->subject == ADMIN_OF_ROUTERS)
         count = unnamed_add("router", whole, text);
     else if (row->subject == ADMIN_OF_SHARDS)
-        count = numbers_add("shard", whole->groups, whole->group_count, text);
-    admin_append(text, ADMIN_TITLE_SIZE, "%s", row->subject == ADMIN_OF_CLUSTER ? "" : " ");
+        count = names_add("shard", NULL /* names */, whole->groups, whole->group_count, text);
+    admin_text_add(text, "%s", row->subject == ADMIN_OF_CLUSTER ? "" : " ");
     words_add(row->title, count > 1, text);
 }

@@ -8,10 +8,8 @@
 #include "admin/client/machines.h"
 #include "admin/inspect/status/problems.h"
 
-enum { ADMIN_TITLE_SIZE = 512 };
-
 /* Appends the sentence about `whole`, which counts all its problems, without a capital or a full stop. */
 void admin_title_add(const struct admin_problem_kind *whole, const struct admin_machines *machines,
-                     char text[ADMIN_TITLE_SIZE]);
+                     struct admin_text *text);
 
 #endif /* TORC_ADMIN_INSPECT_STATUS_TITLES_H */

@@ -69,7 +69,7 @@ static void cause_print(const struct admin_verdict *verdict, const struct admin_
                         FILE *out)
 {
     const struct admin_health *health = &verdict->health;
-    admin_print(out, "  %s.\n", cause->title);
+    admin_print(out, "  %s.\n", cause->title.text);
     for (int of_effects = 0; of_effects <= 1; of_effects++) {
         for (const struct admin_problem *problem = health->problems;
              problem < health->problems + health->count; problem++) {
@@ -189,7 +189,7 @@ static void cause_add(const struct admin_verdict *verdict, const struct admin_ca
     const struct admin_health *health = &verdict->health;
     struct line *line = line_add(lines);
     line->part = TITLE;
-    admin_text_add(&line->words, "%s.", cause->title);
+    admin_text_add(&line->words, "%s.", cause->title.text);
     for (int of_effects = 0; of_effects <= 1; of_effects++) {
         for (size_t i = 0; i < health->kind_count; i++) {
             if (verdict->causes.of_kind[i] == cause->code &&

@@ -84,14 +84,13 @@ static bool find_unmapped(const struct admin_stop_machines *machines,
                           const struct admin_routers *routers, const char *name,
                           char ret_ips[ADMIN_STOP_IPS_SIZE], bool ret_named[CLUSTER_MAP_NODES_MAX])
 {
-    char host[CLUSTER_HOST_SIZE];
     struct admin_text peers = {""};
     bool is_found = false;
     resolve(name, ret_ips);
     for (size_t i = 0; i < routers->count; i++) {
         const struct admin_router *router = &routers->list[i];
         if (!has_ip(ret_ips, router->peer) &&
-            !has_ip(ret_ips, net_address_host(router->address, host)) &&
+            !has_ip(ret_ips, admin_address_host(router->address).text) &&
             strcasecmp(router->report->host, name) != 0)
             continue;
         is_found = true;
@@ -142,19 +141,17 @@ int admin_stop_machines_find(struct admin_stop_machines *machines, const struct 
                              const struct admin_routers *routers, char *const *names,
                              size_t name_count, struct admin_stop_subject *subject)
 {
-    struct admin_text text;
     machines->node_count = map->node_count;
     for (uint32_t at = 0; at < map->node_count; at++) {
         machines->nodes[at].node = map->nodes[at];
         if (cluster_node_has_address(&map->nodes[at]) &&
             !admin_address_is_lost(map->nodes[at].address))
-            resolve(net_address_host(map->nodes[at].address, text.text), machines->nodes[at].ips);
+            resolve(admin_address_host(map->nodes[at].address).text, machines->nodes[at].ips);
     }
     for (size_t i = 0; i < name_count; i++) {
         for (const char *rest = names[i];; rest++) {
             size_t size = strcspn(rest, ",");
-            text = admin_text("%.*s", (int)size, rest);
-            if (add_name(machines, map, routers, text.text) != 0)
+            if (add_name(machines, map, routers, admin_text("%.*s", (int)size, rest).text) != 0)
                 return 2;
             rest += size;
             if (rest[0] == '\0')

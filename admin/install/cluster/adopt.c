@@ -29,11 +29,8 @@ struct adoption {
 
 static void key_print(const char *change, const struct access_key *key)
 {
-    struct net_key half;
-    char text[NET_KEY_TEXT_SIZE];
-    memcpy(half.bytes, key->key, NET_KEY_SIZE);
     printf("  %skey '%s', role %s, %s\n", change, key->name, access_role_name(key->role),
-           net_key_text(&half, text));
+           admin_key_text(key->key).text);
 }
 
 static void user_print(const char *change, const struct access_user *user)
@@ -109,10 +106,9 @@ static int adopt(struct adoption *adoption)
 {
     struct admin_cluster_files files = {0};
     uint64_t version = 0;
-    char text[ADMIN_PLACE_TEXT_SIZE];
     int code = files_make(adoption, &files);
-    if (code == 0 && admin_access_read(adoption->map, &adoption->record, text) != TORC_OK)
-        code = admin_fail("%s", text);
+    if (code == 0)
+        code = admin_access_read_or_fail(adoption->map, &adoption->record);
     if (code == 0)
         code = key_add(adoption, &files.router, ACCESS_ROLE_ROUTER, &version);
     if (code == 0)
@@ -202,13 +198,12 @@ static size_t open_nodes_print(const struct cluster_map *map)
 /* The nodes come first: once they all check keys, no unauthenticated client can change the record after it was read. */
 static int check(struct adoption *adoption)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct access_record kept;
     access_record_init(&kept, base_allocator_system());
     int code = kept_record_read(adoption, &kept);
     size_t open_count = code == 0 ? open_nodes_print(adoption->map) : 0;
-    if (code == 0 && admin_access_read(adoption->map, &adoption->record, text) != TORC_OK)
-        code = admin_fail("%s", text);
+    if (code == 0)
+        code = admin_access_read_or_fail(adoption->map, &adoption->record);
     if (code == 0) {
         printf("Changes to the access record since the adoption (version %llu, now %llu):\n",
                (unsigned long long)kept.version, (unsigned long long)adoption->record.version);

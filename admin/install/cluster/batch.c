@@ -26,11 +26,10 @@ void admin_interrupts_restore(const sigset_t *before)
     pthread_sigmask(SIG_SETMASK, before, NULL);
 }
 
-const char *admin_batch_draft(const char *path, char ret_draft[PATH_MAX])
+struct admin_text admin_batch_draft(const char *path)
 {
-    int size = snprintf(ret_draft, PATH_MAX, "%s.draft", path);
-    TORC_ASSERT(size < PATH_MAX);
-    return ret_draft;
+    TORC_ASSERT(strlen(path) + strlen(".draft") < PATH_MAX);
+    return admin_text("%s.draft", path);
 }
 
 void admin_batch_begin(struct admin_batch *batch)
@@ -41,13 +40,12 @@ void admin_batch_begin(struct admin_batch *batch)
 
 int admin_batch_add(struct admin_batch *batch, const struct admin_batch_file *file)
 {
-    char draft[PATH_MAX], *path = strdup(file->path);
+    const struct admin_text draft = admin_batch_draft(file->path);
+    char *path = strdup(file->path);
     TORC_ASSERT(path != NULL && batch->count < ADMIN_BATCH_FILES_MAX);
     batch->entries[batch->count++] = (struct admin_batch_entry){path, file->keeps_old};
-    struct base_whole_file whole = {.path = admin_batch_draft(path, draft),
-                                    .mode = file->mode,
-                                    .ignores_umask = true,
-                                    .draft_ending = "-part"};
+    struct base_whole_file whole = {
+        .path = draft.text, .mode = file->mode, .ignores_umask = true, .draft_ending = "-part"};
     if (file->owner != NULL) {
         whole.has_owner = true;
         whole.user = file->owner->user;
@@ -79,9 +77,8 @@ static int old_keep(const char *path)
 
 static int publish(const char *path)
 {
-    char draft[PATH_MAX];
     const struct base_whole_file whole = {.path = path};
-    if (base_whole_file_publish(&whole, admin_batch_draft(path, draft)) != BASE_WHOLE_FILE_WRITTEN)
+    if (base_whole_file_publish(&whole, admin_batch_draft(path).text) != BASE_WHOLE_FILE_WRITTEN)
         return admin_fail("cannot replace %s: %s; fix that, and run this command again", path,
                           strerror(errno));
     return 0;
@@ -89,14 +86,13 @@ static int publish(const char *path)
 
 int admin_batch_end(struct admin_batch *batch, int code)
 {
-    char draft[PATH_MAX];
     for (size_t i = 0; code == 0 && i < batch->count; i++)
         code = batch->entries[i].keeps_old ? old_keep(batch->entries[i].path) : 0;
     for (size_t i = 0; i < batch->count; i++) {
         if (code == 0)
             code = publish(batch->entries[i].path);
         if (code != 0)
-            (void)unlink(admin_batch_draft(batch->entries[i].path, draft));
+            (void)unlink(admin_batch_draft(batch->entries[i].path).text);
         free(batch->entries[i].path);
     }
     batch->count = 0;

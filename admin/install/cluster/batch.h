@@ -12,6 +12,7 @@
 #include <limits.h>
 #include <signal.h>
 
+#include "admin/cli/text.h"
 #include "lib/net/small_file.h"
 
 enum {
@@ -47,7 +48,7 @@ int admin_batch_add(struct admin_batch *batch, const struct admin_batch_file *fi
 int admin_batch_end(struct admin_batch *batch, int code);
 
 /* Writes the name of a file's draft, and returns it. */
-const char *admin_batch_draft(const char *path, char ret_draft[PATH_MAX]);
+struct admin_text admin_batch_draft(const char *path);
 
 /* Makes Ctrl-C, SIGTERM and a lost terminal wait until the mask is restored. Children inherit that. */
 void admin_interrupts_hold(sigset_t *ret_before);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/client/target.h"
 #include "lib/base/assert.h"
 
 /* The interface in fe80::1%eth0 means nothing on another machine, or in a certificate. */
@@ -18,10 +19,10 @@ bool admin_host_read(const char *text, char ret_host[NET_ADDRESS_HOST_SIZE])
 
 bool admin_host_address(const char *host, unsigned port, char ret_address[NET_CLUSTER_SEED_SIZE])
 {
-    char plain[NET_ADDRESS_HOST_SIZE], joined[NET_ADDRESS_TEXT_SIZE];
+    char plain[NET_ADDRESS_HOST_SIZE];
     return admin_host_read(host, plain) && port >= 1 && port <= UINT16_MAX &&
            snprintf(ret_address, NET_CLUSTER_SEED_SIZE, "tcp://%s",
-                    net_address_join(plain, port, joined)) < NET_CLUSTER_SEED_SIZE;
+                    admin_address(plain, port).text) < NET_CLUSTER_SEED_SIZE;
 }
 
 unsigned admin_host_of(const char *address, char ret_host[NET_ADDRESS_HOST_SIZE])

@@ -100,7 +100,6 @@ int admin_cluster_keygen_main(int argc, char **argv)
         "half. If FILE exists, it only prints that. It asks no node.\n",
         "  torc-admin cluster keygen prod/next.key\n", 1, 1};
     struct net_key key;
-    char text[NET_KEY_TEXT_SIZE];
     int code = admin_options_read(&usage, NULL, 0, argc, argv, NULL);
     if (code >= 0)
         return code;
@@ -110,6 +109,6 @@ int admin_cluster_keygen_main(int argc, char **argv)
     if (code == 0 && admin_has_terminal())
         fprintf(stderr, existed ? "%s exists, and stays as it is\n" : "%s is a new key\n", argv[1]);
     if (code == 0)
-        printf("%s\n", net_key_text(&key, text));
+        printf("%s\n", admin_key_text(key.bytes).text);
     return code;
 }

@@ -493,13 +493,10 @@ static int make(struct profile *profile, const char *dir, uint64_t days)
 /* Prints the commands that take an invite to the hosts. A host names the same harms again, and has no terminal. */
 static void print_setups(const struct profile *profile, const char *dir)
 {
-    for (size_t i = 0; i < profile->cluster.seed_count; i++) {
-        char host[NET_ADDRESS_HOST_SIZE];
-        admin_host_of(profile->cluster.seeds[i], host);
-        printf("  ssh %s sudo torc-setup %s<", host, admin_has_agreed() ? "--yes " : "");
-        admin_word_write(dir, stdout);
-        printf("/invite\n");
-    }
+    for (size_t i = 0; i < profile->cluster.seed_count; i++)
+        printf("  ssh %s sudo torc-setup %s<%s/invite\n",
+               admin_address_host(profile->cluster.seeds[i]).text,
+               admin_has_agreed() ? "--yes " : "", admin_word(dir).text);
 }
 
 static bool is_in_pods(const struct profile *profile)
@@ -521,9 +518,7 @@ static void print_next_steps(const struct profile *profile, const char *dir)
     }
     printf("\nNext, set up each machine (without root: torc-setup --dir DIR):\n");
     print_setups(profile, dir);
-    printf("Then create the cluster:\n  torc-admin init --profile ");
-    admin_word_write(dir, stdout);
-    printf("\n");
+    printf("Then create the cluster:\n  torc-admin init --profile %s\n", admin_word(dir).text);
 }
 
 int admin_cluster_new_main(int argc, char **argv)
@@ -552,14 +547,13 @@ int admin_cluster_new_main(int argc, char **argv)
     int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
-    char *dir = argv[1], path[PATH_MAX];
+    char *dir = argv[1];
     memset(&profile, 0, sizeof(profile));
     for (size_t size = strlen(dir); size > 1 && dir[size - 1] == '/'; size--)
         dir[size - 1] = '\0';
     if (dir[0] == '\0' || strlen(dir) > DIR_SIZE - sizeof(".unfinished-XXXXXX"))
         return admin_refuse("DIR must be the name of a new directory, such as prod");
-    ADMIN_STORE(path, "%s/cluster.yaml", dir);
-    if (access(path, F_OK) == 0)
+    if (access(admin_path(dir, "cluster.yaml").text, F_OK) == 0)
         return admin_refuse(
             "%s has the files of a cluster already, and stays as it is. Continue with "
             "torc-setup, or name a new directory",

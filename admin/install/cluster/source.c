@@ -124,10 +124,6 @@ void admin_source_profile_check_names(const struct admin_source_profile *source,
     if (lacking.text[0] == '\0')
         return;
     printf("note: the source's certificate lacks %s. For one address at both sites, run\n"
-           "  torc-admin cluster cert --profile ",
-           lacking.text);
-    admin_word_write(source->dir, stdout);
-    fputs(" --names ", stdout);
-    admin_word_write(lacking.text, stdout);
-    fputs("\n", stdout);
+           "  torc-admin cluster cert --profile %s --names %s\n",
+           lacking.text, admin_word(source->dir).text, admin_word(lacking.text).text);
 }

@@ -36,23 +36,24 @@ static char reason[REASON_SIZE];
 
 /* ---- Warnings ---- */
 
-void admin_init_warnings(const struct admin_map_spec *spec, char *ret_text, size_t text_size)
+struct admin_text admin_init_warnings(const struct admin_map_spec *spec)
 {
-    ret_text[0] = '\0';
+    struct admin_text text = {""};
     if (spec->protocols.commit == CLUSTER_COMMIT_THREE_PHASE)
-        admin_append(ret_text, text_size, "warning: " ADMIN_THREE_PHASE_WARNING "\n");
+        admin_text_add(&text, "warning: " ADMIN_THREE_PHASE_WARNING "\n");
     if (spec->replica_count == 1)
-        admin_append(ret_text, text_size,
-                     "warning: each shard has one replica, so the loss of one node loses data");
+        admin_text_add(&text,
+                       "warning: each shard has one replica, so the loss of one node loses data");
     else if (spec->replica_count == 2)
-        admin_append(ret_text, text_size,
-                     "warning: each shard has two replicas and needs both, so it does not serve "
-                     "while one of their nodes is down");
+        admin_text_add(&text,
+                       "warning: each shard has two replicas and needs both, so it does not serve "
+                       "while one of their nodes is down");
     else
-        return;
-    admin_append(ret_text, text_size,
-                 ". With three nodes or more a shard has three, unless --replicas says otherwise: "
-                 "until a client writes, `init` with other options makes the cluster anew\n");
+        return text;
+    admin_text_add(
+        &text, ". With three nodes or more a shard has three, unless --replicas says otherwise: "
+               "until a client writes, `init` with other options makes the cluster anew\n");
+    return text;
 }
 
 /* ---- The cluster that is wanted ---- */
@@ -125,9 +126,8 @@ static void report(const struct admin_map_spec *spec)
            spec->node_count, spec->node_count == 1 ? "node has" : "nodes have", spec->shard_count,
            spec->shard_count == 1 ? "" : "s", spec->replica_count,
            spec->replica_count == 1 ? "" : "s", spec->vnode_count);
-    admin_init_warnings(spec, reason, sizeof(reason));
     fflush(stdout); /* Print the warnings after the line that they are about. */
-    fputs(reason, stderr);
+    fputs(admin_init_warnings(spec).text, stderr);
 }
 
 static void plan_print(const struct admin_map_spec *spec)
@@ -212,12 +212,13 @@ static int make_from_profile(const struct command *command, struct admin_map_spe
         return code;
     if (saved->init == NULL)
         return make(command, spec, is_new);
-    if (!admin_saved_differs(saved, spec, reason, sizeof(reason)))
+    const struct admin_text differences = admin_saved_compare(saved, spec);
+    if (differences.text[0] == '\0')
         return resume(command, saved);
     fprintf(
         stderr,
         "The profile has the initial configuration of a cluster that is not the one given: %s.\n",
-        reason);
+        differences.text);
     const struct admin_renew_options renewal = {.deadline_ms = deadline_of(command)};
     if (stops_dry(
             "If no client has ever written to that cluster, the command offers to give it up."))

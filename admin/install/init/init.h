@@ -4,11 +4,12 @@
 #ifndef TORC_ADMIN_INSTALL_INIT_INIT_H
 #define TORC_ADMIN_INSTALL_INIT_INIT_H
 
+#include "admin/cli/text.h"
 #include "admin/install/init/send.h"
 
-/* Writes the warnings about the cluster that was made from `spec`, one per line, or "" if there are
+/* Returns the warnings about the cluster that was made from `spec`, one per line, or "" if there are
  * none. */
-void admin_init_warnings(const struct admin_map_spec *spec, char *ret_text, size_t text_size);
+struct admin_text admin_init_warnings(const struct admin_map_spec *spec);
 
 /* The main functions of both commands. */
 int admin_init_main(int argc, char **argv);

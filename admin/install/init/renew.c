@@ -14,7 +14,7 @@
 #include "lib/base/entropy.h"
 #include "lib/wire/torc.pb-c.h"
 
-enum { ASK_MS = 1000, PAUSE_MS = 100, DIFFERENCES_SIZE = 1024 };
+enum { ASK_MS = 1000, PAUSE_MS = 100 };
 
 struct answer {
     enum torc_status status; /* Status of the call. TORC_OK: the node has set the other fields. */
@@ -254,16 +254,17 @@ static bool all_step(struct renewal *renewal, Torc__Wire__RenewalStep step)
 
 static bool is_agreed(const struct renewal *renewal)
 {
-    char differences[DIFFERENCES_SIZE] = "";
+    struct admin_text differences = {""};
     struct cluster_map *given;
     if (admin_map_make(renewal->spec, &given) != NULL)
         return false;
-    admin_map_compare(renewal->map, given, differences, sizeof(differences));
+    differences = admin_map_compare(renewal->map, given);
     admin_map_free(given);
     fprintf(stderr,
             "These nodes are a cluster already (birth %016" PRIx64 "), and no client ever wrote to "
             "it.\nIt is not the one given: %s.\n" ADMIN_BIRTH_HELP ".\n",
-            renewal->birth, differences[0] == '\0' ? "it was being replaced" : differences);
+            renewal->birth,
+            differences.text[0] == '\0' ? "it was being replaced" : differences.text);
     admin_agree_name_cluster(NULL /* where */, renewal->spec->cluster.bytes);
     admin_harm(ADMIN_DELETES_DATA, "That cluster ends, with its settings and users.");
     if (admin_agree("Give it up and make the one given?"))

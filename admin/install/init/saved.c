@@ -95,14 +95,14 @@ void admin_saved_free(struct admin_saved *saved)
     saved->init = NULL;
 }
 
-bool admin_saved_differs(const struct admin_saved *saved, const struct admin_map_spec *spec,
-                         char *ret_text, size_t text_size)
+struct admin_text admin_saved_compare(const struct admin_saved *saved,
+                                      const struct admin_map_spec *spec)
 {
     struct cluster_map *given, *first = admin_map_read(saved->init->map);
     const char *flaw = admin_map_make(spec, &given);
     TORC_ASSERT(flaw == NULL);
-    admin_map_compare(first, given, ret_text, text_size);
+    const struct admin_text differences = admin_map_compare(first, given);
     admin_map_free(first);
     admin_map_free(given);
-    return ret_text[0] != '\0';
+    return differences;
 }

@@ -7,6 +7,7 @@
 #ifndef TORC_ADMIN_INSTALL_INIT_SAVED_H
 #define TORC_ADMIN_INSTALL_INIT_SAVED_H
 
+#include "admin/cli/text.h"
 #include "admin/install/init/map.h"
 
 #define ADMIN_SAVED_FILE "first-map"
@@ -33,8 +34,8 @@ int admin_saved_read(const char *profile, const struct wire_id *cluster,
 int admin_saved_remove(const char *profile);
 void admin_saved_free(struct admin_saved *saved);
 
-/* Whether `spec` gives other nodes, shards or options than the saved map has. `ret_text` says which. */
-bool admin_saved_differs(const struct admin_saved *saved, const struct admin_map_spec *spec,
-                         char *ret_text, size_t text_size);
+/* Says which nodes, shards or options of `spec` differ from those of the saved map. Empty: none do. */
+struct admin_text admin_saved_compare(const struct admin_saved *saved,
+                                      const struct admin_map_spec *spec);
 
 #endif /* TORC_ADMIN_INSTALL_INIT_SAVED_H */

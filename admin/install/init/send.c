@@ -73,19 +73,19 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
                              const struct admin_survey_answer *answers, uint32_t at,
                              const Torc__Wire__Init *first, char *reason, size_t reason_size)
 {
-    char differences[1024] = "";
+    struct admin_text differences = {""};
     struct cluster_map *existing = admin_target_map_of(caller, spec->nodes[at].address);
     if (existing != NULL) {
         struct cluster_map *given = admin_map_read(first->map);
-        admin_map_compare(existing, given, differences, sizeof(differences));
+        differences = admin_map_compare(existing, given);
         admin_map_free(given);
         admin_map_free(existing);
     }
-    admin_append(reason, reason_size,
-                 ". No node has changed.\n  It is part of a cluster (%s)%s%s.\n  " ADMIN_BIRTH_HELP
-                 ".",
-                 admin_birth_text(answers[at].made_ms, answers[at].birth).text,
-                 differences[0] == '\0' ? "" : " that is not the one given: ", differences);
+    admin_append(
+        reason, reason_size,
+        ". No node has changed.\n  It is part of a cluster (%s)%s%s.\n  " ADMIN_BIRTH_HELP ".",
+        admin_birth_text(answers[at].made_ms, answers[at].birth).text,
+        differences.text[0] == '\0' ? "" : " that is not the one given: ", differences.text);
     uint32_t lost = 0;
     for (uint32_t i = 0; i < spec->node_count; i++) {
         lost += !answers[i].initialised;

@@ -47,10 +47,12 @@ int admin_kube_certificate_renew(const struct admin_kube_round *round, bool *ret
     static struct tls_facts facts;
     static const char *hosts[TLS_FACTS_NAMES_MAX + 1];
     static const char *const files[] = {"tls.crt", "tls.key", "ca.crt", "ca.key"};
-    char paths[4][PATH_MAX] = {""}, text[TLS_TEXT_SIZE];
+    struct admin_text paths[4];
+    char text[TLS_TEXT_SIZE];
     for (size_t i = 0; i < 4; i++)
-        admin_append(paths[i], PATH_MAX, "%s/%s", round->profile, files[i]);
-    const struct tls_issue_files server = {paths[0], paths[1]}, authority = {paths[2], paths[3]};
+        paths[i] = admin_path(round->profile, files[i]);
+    const struct tls_issue_files server = {paths[0].text, paths[1].text},
+                                 authority = {paths[2].text, paths[3].text};
     *ret_is_renewed = false;
     if (access(authority.key_file, F_OK) != 0 ||
         !tls_issue_has_made(server.cert_file, authority.cert_file))

@@ -29,41 +29,39 @@ static int check_reports(struct admin_rotate *rotation)
     return 0;
 }
 
-/* Writes a sentence, or nothing. `with_past`: also about clients that have left, since many connect for each request. */
-static void old_logins_write(const struct admin_rotate *rotation, const struct admin_router *router,
-                             bool with_past, char ret_text[ADMIN_SAID_SIZE])
+/* Returns sentences, or nothing. `with_past`: also about clients that have left, since many connect for each request. */
+static struct admin_text old_logins_text(const struct admin_rotate *rotation,
+                                         const struct admin_router *router, bool with_past)
 {
     const Torc__Wire__OldLogins *old = router->report->old_logins;
-    ret_text[0] = '\0';
+    struct admin_text text = {""};
     if (!admin_rotate_has_router(rotation, router) || rotation->users.record.user_count == 0)
-        return;
+        return text;
     if (old == NULL && with_past) /* It runs the previous release. */
-        admin_append(ret_text, ADMIN_SAID_SIZE,
-                     "The router at %s is too old to tell who uses an old password. ",
-                     router->address);
+        admin_text_add(&text, "The router at %s is too old to tell who uses an old password. ",
+                       router->address);
     if (old != NULL && old->connections > 0)
-        admin_append(ret_text, ADMIN_SAID_SIZE,
-                     "The router at %s has %u connection%s with an old password: %s. ",
-                     router->address, old->connections, old->connections == 1 ? "" : "s",
-                     old->names);
+        admin_text_add(&text, "The router at %s has %u connection%s with an old password: %s. ",
+                       router->address, old->connections, old->connections == 1 ? "" : "s",
+                       old->names);
     if (old != NULL && with_past && old->last_name[0] != '\0' && old->last_age_ms < RECENT_LOGIN_MS)
-        admin_append(ret_text, ADMIN_SAID_SIZE,
-                     "%s has logged in at %s with an old password %s ago. ", old->last_name,
-                     router->address, admin_duration(old->last_age_ms).text);
-    if (ret_text[0] != '\0')
-        ret_text[strlen(ret_text) - 1] = '\0';
+        admin_text_add(&text, "%s has logged in at %s with an old password %s ago. ",
+                       old->last_name, router->address, admin_duration(old->last_age_ms).text);
+    if (text.text[0] != '\0')
+        text.text[strlen(text.text) - 1] = '\0';
+    return text;
 }
 
 /* Returns whether it has named any. */
 static bool warn_of_old_logins(const struct admin_rotate *rotation, bool with_past)
 {
-    char text[ADMIN_SAID_SIZE];
     bool has_any = false;
     for (size_t i = 0; i < rotation->routers.count; i++) {
-        old_logins_write(rotation, &rotation->routers.list[i], with_past, text);
-        if (text[0] != '\0')
-            admin_harm(ADMIN_INTERRUPTS_CLIENTS, "%s", text);
-        has_any |= text[0] != '\0';
+        const struct admin_text text =
+            old_logins_text(rotation, &rotation->routers.list[i], with_past);
+        if (text.text[0] != '\0')
+            admin_harm(ADMIN_INTERRUPTS_CLIENTS, "%s", text.text);
+        has_any |= text.text[0] != '\0';
     }
     return has_any;
 }

@@ -11,7 +11,6 @@
 #include "admin/install/cluster/commands.h"
 #include "admin/install/cluster/files.h"
 #include "admin/install/rotate/callers.h"
-#include "admin/install/rotate/probe.h"
 
 enum key { CLUSTER, ROUTER, ADMIN, KEY_COUNT };
 static const char *const new_files[KEY_COUNT] = {"cluster.key", "router.key", "admin.key"};
@@ -77,6 +76,59 @@ static int cluster_file_write(const struct admin_rotate *rotation,
     return admin_cluster_invites_write(rotation->folder.profile);
 }
 
+/* ---- Which keys the nodes really use, as dialing them with these keys shows ---- */
+
+enum { ASK_MS = 2000 };
+
+enum probe_result {
+    PROBE_PASSES,  /* The node has answered, or was not dialed. */
+    PROBE_REFUSED, /* It says that it does not admit the key. */
+    PROBE_FAILS,   /* For any other reason. */
+};
+
+struct probe {
+    const struct admin_rotate *rotation;
+    struct net_keys keys;
+    enum probe_result *results;
+};
+
+static void probe_node(struct admin_caller *caller, size_t index, void *context)
+{
+    const struct probe *probe = context;
+    const struct cluster_map_node *node = &probe->rotation->map.nodes[index];
+    Torc__Wire__MapReply *reply;
+    probe->results[index] = PROBE_PASSES;
+    if (!admin_rotate_has_node(probe->rotation, node))
+        return;
+    admin_caller_use_keys(caller, &probe->keys);
+    enum torc_status status =
+        admin_caller_ask_map(caller, node->address, ADMIN_WITHOUT_MAP, ASK_MS, &reply);
+    if (status == TORC_OK)
+        torc__wire__map_reply__free_unpacked(reply, NULL);
+    else
+        probe->results[index] = admin_caller_failure_kind(caller, status) == ADMIN_FAILURE_STRANGER
+                                    ? PROBE_REFUSED
+                                    : PROBE_FAILS;
+}
+
+/* Dials each node for which admin_rotate_has_node holds, with the key `own`. The node must listen with the key
+ * `listener`; NULL: with any of the cluster file. ret_results has the order of the map's nodes. */
+static void probe_all(const struct admin_rotate *rotation, const struct net_key_pair *own,
+                      const struct net_key *listener,
+                      enum probe_result ret_results[CLUSTER_MAP_NODES_MAX])
+{
+    /* Without the path of the cluster file, the dialer does not read that again. */
+    struct probe probe = {.rotation = rotation,
+                          .keys = {.own = *own, .file = admin_keys()->file},
+                          .results = ret_results};
+    if (listener != NULL) {
+        probe.keys.file.keys[0] = *listener;
+        probe.keys.file.key_count = 1;
+    }
+    admin_ask_each(&rotation->map.cluster, rotation->map.node_count, probe_node, &probe);
+    explicit_bzero(&probe.keys.own, sizeof(probe.keys.own));
+}
+
 /* ---- Checks ---- */
 
 /* Waits for the nodes that do not answer, or lack the newest access record. */
@@ -97,13 +149,12 @@ static void need_nodes(struct admin_rotate *rotation)
 static void need_new_key(struct admin_rotate *rotation, const struct keys *keys,
                          const struct net_key *listener, const char *lack)
 {
-    enum admin_probe_result results[CLUSTER_MAP_NODES_MAX];
+    enum probe_result results[CLUSTER_MAP_NODES_MAX];
     need_nodes(rotation);
-    admin_rotate_probe(rotation, &keys->new[CLUSTER], listener, results);
+    probe_all(rotation, &keys->new[CLUSTER], listener, results);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        if (results[at] != ADMIN_PROBE_PASSES &&
-            admin_status_reply(&rotation->status, node->id) != NULL)
+        if (results[at] != PROBE_PASSES && admin_status_reply(&rotation->status, node->id) != NULL)
             admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address, lack);
     }
 }
@@ -345,7 +396,7 @@ static int lock_old_out(struct admin_rotate *rotation)
 
 static int check_refused(struct admin_rotate *rotation)
 {
-    enum admin_probe_result results[CLUSTER_MAP_NODES_MAX];
+    enum probe_result results[CLUSTER_MAP_NODES_MAX];
     struct keys keys;
     if (keys_read(rotation, &keys) != 0)
         return 1;
@@ -357,12 +408,11 @@ static int check_refused(struct admin_rotate *rotation)
                               "somebody has added an old key again: `torc-admin access revoke %s`",
                               back.revoke_keys[i]);
     /* Silence proves nothing: the node must say that it refuses the key. */
-    admin_rotate_probe(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, results);
+    probe_all(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, results);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
         if (admin_rotate_has_node(rotation, node) &&
-            admin_status_reply(&rotation->status, node->id) != NULL &&
-            results[at] != ADMIN_PROBE_REFUSED)
+            admin_status_reply(&rotation->status, node->id) != NULL && results[at] != PROBE_REFUSED)
             admin_rotate_wait_for(rotation, "node %u at %s does not refuse the old cluster key",
                                   node->id, node->address);
     }

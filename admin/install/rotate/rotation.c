@@ -23,7 +23,6 @@ void admin_rotate_close(struct admin_rotate *rotation)
 int admin_rotate_look(struct admin_rotate *rotation)
 {
     struct admin_users *users = &rotation->users;
-    char text[ADMIN_PLACE_TEXT_SIZE];
     admin_rotate_close(rotation);
     rotation->obstacles = json_array();
     cluster_map_init(&rotation->map, base_allocator_system());
@@ -34,9 +33,7 @@ int admin_rotate_look(struct admin_rotate *rotation)
     if (!admin_map_is_whole(map))
         return admin_fail(ADMIN_MAP_UNREADABLE);
     cluster_map_copy(&rotation->map, map);
-    if (admin_access_read(map, &users->record, text) != TORC_OK)
-        return admin_fail("%s", text);
-    return 0;
+    return admin_access_read_or_fail(map, &users->record);
 }
 
 void admin_rotate_wait_for(struct admin_rotate *rotation, const char *format, ...)
@@ -102,9 +99,7 @@ void admin_rotate_print_install(const struct admin_rotate *rotation, bool restar
     fprintf(rotation->out, "Install the new invite on every machine%s:\n",
             restarts ? ", and then restart one after the other" : "");
     print_loop(rotation);
-    fputc('<', rotation->out);
-    admin_word_write(rotation->folder.profile, rotation->out);
-    fputs("/invite; done\n", rotation->out);
+    fprintf(rotation->out, "<%s/invite; done\n", admin_word(rotation->folder.profile).text);
     if (restarts) {
         print_loop(rotation);
         fputs("restart --wait || break; done\n", rotation->out);

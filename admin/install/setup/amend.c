@@ -24,13 +24,13 @@ static bool applies(const struct admin_setup_amendment *amendment, const struct 
 static void describe(const char *name, struct base_bytes text, struct base_bytes wanted,
                      struct base_builder *report)
 {
-    char before[ADMIN_SETUP_VALUE_SIZE], after[ADMIN_SETUP_VALUE_SIZE];
-    admin_setup_lines_value(text, name, before);
-    if (admin_setup_lines_value(wanted, name, after)[0] == '\0')
-        base_builder_format(report, "  %s is removed (was %.200s)\n", name, before);
+    const struct admin_text before = admin_setup_lines_value(text, name),
+                            after = admin_setup_lines_value(wanted, name);
+    if (after.text[0] == '\0')
+        base_builder_format(report, "  %s is removed (was %.200s)\n", name, before.text);
     else
-        base_builder_format(report, "  %s: %.200s (was %.200s)\n", name, after,
-                            before[0] != '\0' ? before : "not set");
+        base_builder_format(report, "  %s: %.200s (was %.200s)\n", name, after.text,
+                            before.text[0] != '\0' ? before.text : "not set");
 }
 
 bool admin_setup_amend(const struct admin_setup_amendment *amendment, struct base_builder *text,

@@ -11,27 +11,24 @@
 int admin_setup_note(const struct admin_setup_writer *writer, const char *name,
                      struct base_bytes content, struct admin_batch *batch)
 {
-    char path[PATH_MAX];
-    const struct admin_batch_file file = {.path =
-                                              admin_setup_path(path, "%s/%s", writer->notes, name),
-                                          .content = content,
-                                          .mode = ADMIN_BATCH_SECRET};
+    const struct admin_text path = admin_path(writer->notes, name);
+    const struct admin_batch_file file = {
+        .path = path.text, .content = content, .mode = ADMIN_BATCH_SECRET};
     return admin_batch_add(batch, &file);
 }
 
-/* Writes the path of the note for this content of the file. Returns whether that note exists. */
-static bool is_noted(const struct admin_setup_writer *writer, const struct admin_setup_file *file,
-                     struct base_bytes content, char ret_path[PATH_MAX])
+/* Returns the path of the note that says that torc-setup has written this content into the file. */
+static struct admin_text note_of(const struct admin_setup_writer *writer,
+                                 const struct admin_setup_file *file, struct base_bytes content)
 {
-    admin_setup_path(ret_path, "%s/wrote-%s-%016" PRIx64, writer->notes,
-                     strrchr(file->path, '/') + 1, base_hash(content));
-    return access(ret_path, F_OK) == 0;
+    return admin_text("%s/wrote-%s-%016" PRIx64, writer->notes, strrchr(file->path, '/') + 1,
+                      base_hash(content));
 }
 
 static int look(const struct admin_setup_writer *writer, struct admin_setup_file *file)
 {
     static struct net_small_file found;
-    char error[NET_KEY_ERROR_SIZE], note[PATH_MAX];
+    char error[NET_KEY_ERROR_SIZE];
     found.size = 0;
     enum torc_status status = net_small_file_read(file->path, error, &found);
     struct base_bytes content = base_bytes_of(found.bytes, found.size);
@@ -39,7 +36,8 @@ static int look(const struct admin_setup_writer *writer, struct admin_setup_file
     file->outcome = is_same ? ADMIN_SETUP_SAME : ADMIN_SETUP_WRITTEN;
     file->exists = status != TORC_NOT_FOUND;
     file->is_edited = file->keeps_old =
-        file->exists && !is_same && (status != TORC_OK || !is_noted(writer, file, content, note));
+        file->exists && !is_same &&
+        (status != TORC_OK || access(note_of(writer, file, content).text, F_OK) != 0);
     return status == TORC_IO ? admin_fail("%s", error) : 0;
 }
 
@@ -90,13 +88,14 @@ static int stage_amended(const struct admin_setup_file *file, struct admin_batch
 int admin_setup_file_stage(const struct admin_setup_writer *writer,
                            const struct admin_setup_file *file, struct admin_batch *batch)
 {
-    char note[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     if (file->outcome == ADMIN_SETUP_KEPT)
         return 0;
     if (file->outcome == ADMIN_SETUP_AMENDED)
         return stage_amended(file, batch);
-    if (!is_noted(writer, file, file->content, note) &&
-        net_small_file_replace(note, base_bytes_text(""), ADMIN_BATCH_SECRET, NULL, error) !=
+    const struct admin_text note = note_of(writer, file, file->content);
+    if (access(note.text, F_OK) != 0 &&
+        net_small_file_replace(note.text, base_bytes_text(""), ADMIN_BATCH_SECRET, NULL, error) !=
             TORC_OK)
         return admin_fail("%s; no file was replaced", error);
     if (file->outcome == ADMIN_SETUP_SAME)

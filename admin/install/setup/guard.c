@@ -35,7 +35,7 @@ static bool has_router(const void *context, const struct admin_router *router)
 {
     const struct stop *stop = context;
     const Torc__Wire__RouterReport *report = router->report;
-    char value[ADMIN_SETUP_VALUE_SIZE], name[NET_ADDRESS_HOST_SIZE] = "";
+    char name[NET_ADDRESS_HOST_SIZE] = "";
     (void)gethostname(name, sizeof(name) - 1);
     if (strcmp(report->host, name) != 0 ||
         (router->peer[0] != '\0' && admin_setup_host_rank(router->peer) == 0))
@@ -44,11 +44,11 @@ static bool has_router(const void *context, const struct admin_router *router)
         const struct admin_setup_process *process = stop->running[i];
         if (process->kind != ADMIN_SETUP_ROUTER)
             continue;
-        admin_setup_setting(process, "resp.tls_listen", value);
-        bool is_elsewhere =
-            net_address_is_loopback(value) && !net_address_equal(value, report->tls_listen);
-        admin_setup_setting(process, "id", value);
-        if (!is_elsewhere && (value[0] == '\0' || strcmp(value, report->id) == 0))
+        const struct admin_text listen = admin_setup_setting(process, "resp.tls_listen"),
+                                id = admin_setup_setting(process, "id");
+        bool is_elsewhere = net_address_is_loopback(listen.text) &&
+                            !net_address_equal(listen.text, report->tls_listen);
+        if (!is_elsewhere && (id.text[0] == '\0' || strcmp(id.text, report->id) == 0))
             return true;
     }
     return false;
@@ -63,19 +63,18 @@ static void subject_find(struct stop *stop)
     subject->context = stop;
     for (size_t i = 0; i < stop->count; i++) {
         const struct admin_setup_process *process = stop->running[i];
-        char dir[ADMIN_SETUP_VALUE_SIZE], address[ADMIN_SETUP_VALUE_SIZE];
         struct wire_id storage;
         if (process->kind == ADMIN_SETUP_ROUTER) {
             subject->has_router = has_router;
             continue;
         }
         bool has_storage =
-            admin_setup_data_storage(admin_setup_setting(process, "dir", dir), storage.bytes);
-        admin_setup_setting(process, "advertise", address);
+            admin_setup_data_storage(admin_setup_setting(process, "dir").text, storage.bytes);
+        const struct admin_text address = admin_setup_setting(process, "advertise");
         for (uint32_t at = 0; at < map->node_count; at++) {
             const struct cluster_map_node *node = &map->nodes[at];
             bool is_it = has_storage ? memcmp(&node->storage, &storage, sizeof(storage)) == 0
-                                     : net_address_equal(node->address, address);
+                                     : net_address_equal(node->address, address.text);
             if (is_it && !admin_stop_has_node(subject, node->id))
                 subject->nodes[subject->node_count++] = node->id;
         }
@@ -86,12 +85,12 @@ static void subject_find(struct stop *stop)
 static const char *addresses_of(const struct stop *stop, char list[ADDRESSES_SIZE])
 {
     const struct net_cluster_file *file = &admin_keys()->file;
-    char own[ADMIN_SETUP_VALUE_SIZE] = "";
+    struct admin_text own = {""};
     if (stop->running[0]->kind == ADMIN_SETUP_NODE)
-        admin_setup_setting(stop->running[0], "advertise", own);
-    admin_store(list, ADDRESSES_SIZE, "%s", net_address_is_peer(own) ? own : "");
+        own = admin_setup_setting(stop->running[0], "advertise");
+    admin_store(list, ADDRESSES_SIZE, "%s", net_address_is_peer(own.text) ? own.text : "");
     for (size_t i = 0; i < file->seed_count; i++) {
-        if (strcmp(file->seeds[i], own) != 0)
+        if (strcmp(file->seeds[i], own.text) != 0)
             admin_append(list, ADDRESSES_SIZE, "%s%s", list[0] != '\0' ? "," : "", file->seeds[i]);
     }
     return list;
@@ -120,9 +119,9 @@ static enum reach view_open(struct stop *stop, const char *key_file)
     static char cluster_file[PATH_MAX], addresses[ADDRESSES_SIZE];
     struct admin_view *view = &stop->view;
     admin_keys_ignore_environment();
-    admin_key_options = (struct admin_key_options){
-        .key_file = key_file,
-        .cluster_file = admin_setup_path(cluster_file, "%s/cluster.yaml", stop->machine->etc)};
+    ADMIN_STORE(cluster_file, "%s/cluster.yaml", stop->machine->etc);
+    admin_key_options =
+        (struct admin_key_options){.key_file = key_file, .cluster_file = cluster_file};
     if (admin_keys_load(NULL /* dev_dir */) != 0)
         return NO_ANSWER;
     const struct admin_target_options where = {.nodes = addresses_of(stop, addresses)};
@@ -216,7 +215,6 @@ int admin_setup_guard(const struct admin_setup_machine *machine,
                       const struct admin_setup_guard *guard)
 {
     static struct stop stop;
-    char key_file[PATH_MAX];
     int status;
     stop.machine = machine;
     stop.guard = guard;
@@ -227,14 +225,15 @@ int admin_setup_guard(const struct admin_setup_machine *machine,
     }
     if (stop.count == 0)
         return 0;
-    if (access(admin_setup_path(key_file, "%s/cluster.key", machine->etc), F_OK) != 0)
-        admin_setup_path(key_file, "%s/router.key", machine->etc); /* The machine has no nodes. */
+    struct admin_text key_file = admin_path(machine->etc, "cluster.key");
+    if (access(key_file.text, F_OK) != 0)
+        key_file = admin_path(machine->etc, "router.key"); /* The machine has no nodes. */
     /* The calls start threads. This process must have none, since it forks the servers. */
     fflush(stdout);
     pid_t pid = fork();
     if (pid == 0) {
         (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-        int code = decide(&stop, key_file);
+        int code = decide(&stop, key_file.text);
         fflush(stdout);
         _exit(code);
     }

@@ -109,7 +109,6 @@ static int check_port(const struct install *install, const struct admin_setup_pr
 static int check_data(const struct install *install, const struct admin_setup_process *node)
 {
     struct admin_setup_process before;
-    char dir[ADMIN_SETUP_VALUE_SIZE];
     bool is_empty, was_empty;
     for (size_t i = 0; i + 1 < node->number; i++) {
         if (strcmp(install->steps[i].process.dir, node->dir) == 0)
@@ -118,8 +117,9 @@ static int check_data(const struct install *install, const struct admin_setup_pr
     }
     const struct net_cluster_file *cluster = &install->invite->cluster;
     admin_setup_process_of(install->machine, &install->earlier, node->kind, node->number, &before);
-    if (admin_setup_setting(node, "dir", dir)[0] != '\0')
-        admin_setup_path(before.dir, "%s", dir);
+    const struct admin_text dir = admin_setup_setting(node, "dir");
+    if (dir.text[0] != '\0')
+        ADMIN_STORE(before.dir, "%s", dir.text);
     if (admin_setup_data_look(node, cluster, &is_empty) != 0)
         return 2;
     if (!is_empty || strcmp(before.dir, node->dir) == 0 || access(node->settings, F_OK) != 0)
@@ -134,9 +134,8 @@ static int check_data(const struct install *install, const struct admin_setup_pr
 /* Returns the port in the process's present settings, or 0. */
 static unsigned present_port(const struct admin_setup_process *process)
 {
-    char value[ADMIN_SETUP_VALUE_SIZE];
     const char *name = process->kind == ADMIN_SETUP_NODE ? "listen" : "resp.tls_listen";
-    return net_address_port(admin_setup_setting(process, name, value));
+    return net_address_port(admin_setup_setting(process, name).text);
 }
 
 /* The cluster map keeps a node's address, so the node would be unreachable after its next restart. An invite with
@@ -175,8 +174,7 @@ static bool had_cluster_port(const struct install *install,
                              const struct admin_setup_process *process, unsigned port)
 {
     const struct admin_setup_wishes *earlier = &install->earlier;
-    char value[ADMIN_SETUP_VALUE_SIZE];
-    return net_address_port(admin_setup_setting(process, "resp.cluster_listen", value)) == port ||
+    return net_address_port(admin_setup_setting(process, "resp.cluster_listen").text) == port ||
            (port >= earlier->cluster_port && port - earlier->cluster_port < earlier->routers);
 }
 
@@ -231,9 +229,8 @@ static int plan_amendments(const struct install *install, struct step *step)
         step->settings.content = base_builder_bytes(&step->settings_text);
         step->settings.outcome = ADMIN_SETUP_AMENDED;
     }
-    char dir[ADMIN_SETUP_VALUE_SIZE];
     step->has_other_dir =
-        !is_same_dir(admin_setup_lines_value(base_builder_bytes(&text), "dir", dir), process->dir);
+        !is_same_dir(admin_setup_lines_value(base_builder_bytes(&text), "dir").text, process->dir);
     base_builder_fini(&earlier_text);
     base_builder_fini(&text);
     return 0;
@@ -245,7 +242,7 @@ static int plan_settings(const struct install *install, struct step *step)
     admin_setup_settings(install->machine, install->wishes, process, &step->settings_text);
     step->settings.content = base_builder_bytes(&step->settings_text);
     step->settings.is_settings = true;
-    admin_setup_path(step->settings.path, "%s", process->settings);
+    ADMIN_STORE(step->settings.path, "%s", process->settings);
     if (admin_setup_files_plan(install->writer, &step->settings, 1) != 0)
         return 1;
     return step->settings.outcome == ADMIN_SETUP_KEPT ? plan_amendments(install, step) : 0;
@@ -262,8 +259,7 @@ static int plan_drop_in(const struct install *install, struct step *step)
                         node->dir, node->dir);
     step->drop_in.content = base_builder_bytes(&step->drop_in_text);
     step->drop_in.is_settings = true;
-    admin_setup_path(step->drop_in.path, "/etc/systemd/system/%s.service.d/torc-setup.conf",
-                     node->unit);
+    ADMIN_STORE(step->drop_in.path, "/etc/systemd/system/%s.service.d/torc-setup.conf", node->unit);
     return admin_setup_files_plan(install->writer, &step->drop_in, 1);
 }
 
@@ -337,9 +333,9 @@ static int plan(struct install *install)
 static int try_draft(const struct install *install, const struct step *step)
 {
     const struct admin_setup_process *process = &step->process;
-    char draft[PATH_MAX], text[ADMIN_SETUP_TRIAL_TEXT_SIZE], ignored[sizeof(text)];
+    char text[ADMIN_SETUP_TRIAL_TEXT_SIZE], ignored[sizeof(text)];
     if (!step->settings.exists || !changes(&step->settings) ||
-        admin_setup_trial(install->machine, process, admin_batch_draft(process->settings, draft),
+        admin_setup_trial(install->machine, process, admin_batch_draft(process->settings).text,
                           text) ||
         !admin_setup_trial(install->machine, process, process->settings, ignored))
         return 0;
@@ -350,11 +346,11 @@ static int try_draft(const struct install *install, const struct step *step)
 static int stage_step(const struct install *install, const struct step *step,
                       struct admin_batch *batch)
 {
-    char dir[PATH_MAX];
     const char *slash = strrchr(step->drop_in.path, '/');
     if (slash != NULL) {
-        admin_setup_path(dir, "%.*s", (int)(slash - step->drop_in.path), step->drop_in.path);
-        if (admin_setup_make_dir(dir, NULL /* owner */) != 0 ||
+        const struct admin_text dir =
+            admin_text("%.*s", (int)(slash - step->drop_in.path), step->drop_in.path);
+        if (admin_setup_make_dir(dir.text, NULL /* owner */) != 0 ||
             admin_setup_file_stage(install->writer, &step->drop_in, batch) != 0)
             return 1;
     }
@@ -446,10 +442,8 @@ static int start(struct install *install, const struct step *step)
 static void print_command(const struct install *install, const char *before, const char *verb)
 {
     printf("%s\n  torc-setup %s", before, verb);
-    if (install->machine->own_dir) {
-        printf(" --dir ");
-        admin_word_write(install->machine->etc, stdout);
-    }
+    if (install->machine->own_dir)
+        printf(" --dir %s", admin_word(install->machine->etc).text);
     printf("\n");
 }
 
@@ -527,13 +521,13 @@ static bool listens_on_ipv4(const struct install *install, enum admin_setup_kind
 {
     struct admin_setup_process first;
     struct net_address address;
-    char value[ADMIN_SETUP_VALUE_SIZE];
     admin_setup_process_of(install->machine, &install->earlier, kind, 1, &first);
     if (access(first.settings, F_OK) != 0)
         return false;
-    admin_setup_setting(&first, kind == ADMIN_SETUP_NODE ? "listen" : "resp.tls_listen", value);
+    const struct admin_text value =
+        admin_setup_setting(&first, kind == ADMIN_SETUP_NODE ? "listen" : "resp.tls_listen");
     /* The defaults of both programs are IPv4 addresses. */
-    return !net_address_read(value, &address) || address.kind != NET_HOST_IPV6;
+    return !net_address_read(value.text, &address) || address.kind != NET_HOST_IPV6;
 }
 
 int admin_setup_install(const struct admin_setup_machine *machine,
@@ -541,16 +535,14 @@ int admin_setup_install(const struct admin_setup_machine *machine,
                         const struct admin_invite *invite)
 {
     static struct install install;
-    char path[PATH_MAX];
     memset(&install, 0, sizeof(install));
     install.machine = machine;
     install.writer = writer;
     install.wishes = wishes;
     install.given = *wishes;
     install.invite = invite;
-    admin_setup_path(path, "%s/options", machine->notes);
     if (admin_setup_keys_check_invite(machine, writer, invite) != 0 ||
-        admin_setup_wishes_read(path, &install.earlier) != 0)
+        admin_setup_wishes_read(admin_path(machine->notes, "options").text, &install.earlier) != 0)
         return 2;
     install.earlier.is_of_ipv4 = listens_on_ipv4(&install, ADMIN_SETUP_NODE) ||
                                  listens_on_ipv4(&install, ADMIN_SETUP_ROUTER);

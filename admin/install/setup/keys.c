@@ -33,10 +33,9 @@ struct comparison { /* The secrets of an invite and those of the machine. */
 static void known_read(const struct admin_setup_machine *machine, struct admin_retired *ret_known)
 {
     static struct net_small_file note;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     ret_known->count = 0;
-    admin_setup_path(path, "%s/" RETIRED_NOTE, machine->notes);
-    if (net_small_file_read(path, error, &note) == TORC_OK)
+    if (net_small_file_read(admin_path(machine->notes, RETIRED_NOTE).text, error, &note) == TORC_OK)
         admin_retired_read(base_bytes_of(note.bytes, note.size), ret_known);
 }
 
@@ -44,10 +43,10 @@ static void compare(const struct admin_setup_machine *machine, const struct admi
                     struct comparison *ret_comparison)
 {
     static struct admin_invite found;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
-        admin_setup_path(path, "%s/%s", machine->etc, admin_invite_names[i]);
-        if (net_small_file_read_text(path, error, &found.files[i]) != TORC_OK)
+        if (net_small_file_read_text(admin_path(machine->etc, admin_invite_names[i]).text, error,
+                                     &found.files[i]) != TORC_OK)
             found.files[i].size = 0;
     }
     if (!net_cluster_file_parse(admin_invite_content(&found, ADMIN_INVITE_CLUSTER_FILE), error,
@@ -108,10 +107,10 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
 {
     static struct net_cluster_file found;
     static struct net_small_file note;
-    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE], text[2 * NET_CLUSTER_ID_SIZE + 1];
+    char error[NET_KEY_ERROR_SIZE], text[2 * NET_CLUSTER_ID_SIZE + 1];
     char id[sizeof(text)];
-    admin_setup_path(path, "%s/cluster.yaml", machine->etc);
-    if (net_cluster_file_read(path, error, &found) == TORC_OK &&
+    if (net_cluster_file_read(admin_path(machine->etc, "cluster.yaml").text, error, &found) ==
+            TORC_OK &&
         memcmp(found.cluster, invite->cluster.cluster, NET_CLUSTER_ID_SIZE) != 0)
         return admin_refuse("%s belongs to another cluster, %s, and the invite is for %s. Check "
                             "the machine and the profile. To give the machine's cluster up, run "
@@ -131,8 +130,9 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
         is_successor |= replaces(&both, kind) &&
                         !admin_retired_hits(&both.known, kind, &both.invited, &both.installed);
     }
-    admin_setup_path(path, "%s/invite-made", machine->notes);
-    if (writer->force || is_successor || net_small_file_read(path, error, &note) != TORC_OK)
+    if (writer->force || is_successor ||
+        net_small_file_read(admin_path(machine->notes, "invite-made").text, error, &note) !=
+            TORC_OK)
         return 0;
     ADMIN_STORE(text, "%.*s", (int)(note.size < 20 ? note.size : 20), (const char *)note.bytes);
     uint64_t last_ms = strtoull(text, NULL, 10);
@@ -358,7 +358,7 @@ static void files_init(const struct plan *plan)
                                           .is_settings = i == ADMIN_INVITE_CLUSTER_FILE};
         bool is_of_node = i == ADMIN_INVITE_CLUSTER_KEY;
         if (file->is_settings || (is_of_node ? plan->wishes->nodes : plan->wishes->routers) > 0)
-            admin_setup_path(file->path, "%s/%s", plan->machine->etc, admin_invite_names[i]);
+            ADMIN_STORE(file->path, "%s/%s", plan->machine->etc, admin_invite_names[i]);
         /* Some CAs deliver the certificate and its key in one file. */
         bool has_key = memmem(file->content.data, file->content.size, private_key,
                               strlen(private_key)) != NULL;

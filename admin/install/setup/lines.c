@@ -43,9 +43,9 @@ struct base_bytes admin_setup_lines_find(struct base_bytes text, const char *nam
     return base_bytes_of(NULL, 0);
 }
 
-const char *admin_setup_lines_value(struct base_bytes text, const char *name,
-                                    char ret_value[ADMIN_SETUP_VALUE_SIZE])
+struct admin_text admin_setup_lines_value(struct base_bytes text, const char *name)
 {
+    struct admin_text value;
     struct base_bytes lines = admin_setup_lines_find(text, name);
     size_t at = lines.size > 0 ? strlen(name) : 0, size = 0;
     while (at < lines.size && lines.data[at++] != ':')
@@ -55,25 +55,24 @@ const char *admin_setup_lines_value(struct base_bytes text, const char *name,
     uint8_t quote = 0;
     if (at < lines.size && (lines.data[at] == '\'' || lines.data[at] == '"'))
         quote = lines.data[at++];
-    for (; at < lines.size && size + 1 < ADMIN_SETUP_VALUE_SIZE; at++) {
+    for (; at < lines.size && size + 1 < sizeof(value.text); at++) {
         uint8_t byte = lines.data[at];
         if (quote == '\'' && byte == quote && at + 1 < lines.size && lines.data[at + 1] == quote)
             at++; /* Two quotes stand for one. */
         else if (quote != 0 ? byte == quote : byte == '#' && lines.data[at - 1] == ' ')
             break;
-        ret_value[size++] = (char)byte;
+        value.text[size++] = (char)byte;
     }
-    while (quote == 0 && size > 0 && (ret_value[size - 1] == ' ' || ret_value[size - 1] == '\n'))
+    while (quote == 0 && size > 0 && (value.text[size - 1] == ' ' || value.text[size - 1] == '\n'))
         size--;
-    ret_value[size] = '\0';
-    return ret_value;
+    value.text[size] = '\0';
+    return value;
 }
 
 bool admin_setup_lines_agree(struct base_bytes one, struct base_bytes other, const char *name)
 {
-    char a[ADMIN_SETUP_VALUE_SIZE], b[ADMIN_SETUP_VALUE_SIZE];
-    return strcmp(admin_setup_lines_value(one, name, a), admin_setup_lines_value(other, name, b)) ==
-           0;
+    return strcmp(admin_setup_lines_value(one, name).text,
+                  admin_setup_lines_value(other, name).text) == 0;
 }
 
 void admin_setup_lines_copy(struct base_builder *text, struct base_bytes source, const char *name)

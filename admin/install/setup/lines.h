@@ -6,15 +6,13 @@
 #ifndef TORC_ADMIN_INSTALL_SETUP_LINES_H
 #define TORC_ADMIN_INSTALL_SETUP_LINES_H
 
+#include "admin/cli/text.h"
 #include "lib/base/builder.h"
-
-enum { ADMIN_SETUP_VALUE_SIZE = 1024 };
 
 /* Returns the setting's line with the lines that continue it, or no bytes. */
 struct base_bytes admin_setup_lines_find(struct base_bytes text, const char *name);
-/* Writes the value without quotes and comments, and returns it. "": the text lacks the setting. */
-const char *admin_setup_lines_value(struct base_bytes text, const char *name,
-                                    char ret_value[ADMIN_SETUP_VALUE_SIZE]);
+/* Returns the value without quotes and comments. Empty: the text lacks the setting. */
+struct admin_text admin_setup_lines_value(struct base_bytes text, const char *name);
 /* Whether both texts give the setting the same value, or none. */
 bool admin_setup_lines_agree(struct base_bytes one, struct base_bytes other, const char *name);
 

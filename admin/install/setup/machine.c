@@ -17,22 +17,11 @@ static const char *const kinds[] = {"node", "router"};
 /* A router's limits do not grow with more memory than this (docs/run/sizing.md). */
 #define ROUTER_MEMORY_MAX (UINT64_C(3) << 30)
 
-const char *admin_setup_path(char path[PATH_MAX], const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    int size = vsnprintf(path, PATH_MAX, format, arguments);
-    va_end(arguments);
-    TORC_ASSERT(size < PATH_MAX); /* admin_setup_absolute limits the paths that users give. */
-    return path;
-}
-
 int admin_setup_make_dir(const char *path, const struct net_file_owner *owner)
 {
     const mode_t open_mode = S_IRWXU | S_IRGRP | S_IXGRP | S_IROTH | S_IXOTH;
-    char parent[PATH_MAX];
     for (const char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;)
-        (void)mkdir(admin_setup_path(parent, "%.*s", (int)(slash - path), path), open_mode);
+        (void)mkdir(admin_text("%.*s", (int)(slash - path), path).text, open_mode);
     if (mkdir(path, owner != NULL ? S_IRWXU : open_mode) != 0 && errno != EEXIST)
         return admin_fail("cannot make the directory %s: %s", path, strerror(errno));
     /* The group's ownership does not matter in this mode, and a user may be unable to set it. */
@@ -51,7 +40,7 @@ static int find_user(const char *name, struct admin_setup_user *user)
                             "DIR to run torc as yourself",
                             name);
     user->owner = (struct net_file_owner){found->pw_uid, found->pw_gid};
-    admin_setup_path(user->logs, "/var/log/%s", name);
+    ADMIN_STORE(user->logs, "/var/log/%s", name);
     return 0;
 }
 
@@ -60,14 +49,14 @@ int admin_setup_machine_find(const char *dir, struct admin_setup_machine *ret_ma
     struct admin_setup_machine *machine = ret_machine;
     machine->own_dir = dir != NULL;
     machine->systemd = dir == NULL && access("/run/systemd/system", F_OK) == 0;
-    admin_setup_path(machine->etc, "%s", dir != NULL ? dir : "/etc/torc");
-    admin_setup_path(machine->data, "%s", dir != NULL ? dir : "/var/lib/torc");
-    admin_setup_path(machine->run, "%s", dir != NULL ? dir : "/run/torc");
-    admin_setup_path(machine->notes, "%s/.setup", machine->etc);
+    ADMIN_STORE(machine->etc, "%s", dir != NULL ? dir : "/etc/torc");
+    ADMIN_STORE(machine->data, "%s", dir != NULL ? dir : "/var/lib/torc");
+    ADMIN_STORE(machine->run, "%s", dir != NULL ? dir : "/run/torc");
+    ADMIN_STORE(machine->notes, "%s/.setup", machine->etc);
     if (dir != NULL) {
         for (size_t i = 0; i < ADMIN_SETUP_KINDS; i++) {
             machine->users[i].owner = (struct net_file_owner){geteuid(), getegid()};
-            admin_setup_path(machine->users[i].logs, "%s", dir);
+            ADMIN_STORE(machine->users[i].logs, "%s", dir);
         }
     } else if (geteuid() != 0) {
         return admin_refuse("only root can set up /etc/torc; use sudo, or give --dir DIR to run "
@@ -97,14 +86,13 @@ const char *admin_setup_program(const struct admin_setup_machine *machine,
     return process->kind == ADMIN_SETUP_NODE ? machine->binaries.shard : machine->binaries.router;
 }
 
-const char *admin_setup_setting(const struct admin_setup_process *process, const char *name,
-                                char ret_value[ADMIN_SETUP_VALUE_SIZE])
+struct admin_text admin_setup_setting(const struct admin_setup_process *process, const char *name)
 {
     static struct net_small_file file;
     char error[NET_KEY_ERROR_SIZE];
     if (net_small_file_read_text(process->settings, error, &file) != TORC_OK)
         file.size = 0;
-    return admin_setup_lines_value(base_bytes_of(file.bytes, file.size), name, ret_value);
+    return admin_setup_lines_value(base_bytes_of(file.bytes, file.size), name);
 }
 
 void admin_setup_process_of(const struct admin_setup_machine *machine,
@@ -115,13 +103,13 @@ void admin_setup_process_of(const struct admin_setup_machine *machine,
     *process = (struct admin_setup_process){.kind = kind, .number = number};
     ADMIN_APPEND(process->name, "%s-%u", kinds[kind], number);
     ADMIN_APPEND(process->unit, "torc-%s@%u", kinds[kind], number);
-    admin_setup_path(process->settings, "%s/%s.yaml", machine->etc, process->name);
-    admin_setup_path(process->log, "%s/%s.log", machine->users[kind].logs, process->name);
-    admin_setup_path(process->pid_file, "%s/%s.pid", machine->run, process->name);
+    ADMIN_STORE(process->settings, "%s/%s.yaml", machine->etc, process->name);
+    ADMIN_STORE(process->log, "%s/%s.log", machine->users[kind].logs, process->name);
+    ADMIN_STORE(process->pid_file, "%s/%s.pid", machine->run, process->name);
     if (kind == ADMIN_SETUP_NODE && number <= wishes->data.count)
-        admin_setup_path(process->dir, "%s", wishes->data.items[number - 1]);
+        ADMIN_STORE(process->dir, "%s", wishes->data.items[number - 1]);
     else if (kind == ADMIN_SETUP_NODE)
-        admin_setup_path(process->dir, "%s/%s", machine->data, process->name);
+        ADMIN_STORE(process->dir, "%s/%s", machine->data, process->name);
 }
 
 unsigned admin_setup_port(const struct admin_setup_wishes *wishes,

@@ -54,8 +54,7 @@ int admin_setup_machine_check_user(const struct admin_setup_machine *machine);
 const char *admin_setup_program(const struct admin_setup_machine *machine,
                                 const struct admin_setup_process *process);
 /* Reads one value from the process's settings file, as admin_setup_lines_value does. */
-const char *admin_setup_setting(const struct admin_setup_process *process, const char *name,
-                                char ret_value[ADMIN_SETUP_VALUE_SIZE]);
+struct admin_text admin_setup_setting(const struct admin_setup_process *process, const char *name);
 
 /* For these three, the wishes must be complete. */
 unsigned admin_setup_port(const struct admin_setup_wishes *wishes,
@@ -71,8 +70,5 @@ void admin_setup_settings(const struct admin_setup_machine *machine,
 
 /* Makes a directory and its parents. If `owner` is not NULL, it gets the directory for itself alone. */
 int admin_setup_make_dir(const char *path, const struct net_file_owner *owner);
-/* Writes a path, and returns it. */
-const char *admin_setup_path(char path[PATH_MAX], const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
 
 #endif /* TORC_ADMIN_INSTALL_SETUP_MACHINE_H */

@@ -203,11 +203,11 @@ static int status_print(bool json)
 
 static int try_all(void)
 {
-    char text[ADMIN_SETUP_TRIAL_TEXT_SIZE], dir[ADMIN_SETUP_VALUE_SIZE];
+    char text[ADMIN_SETUP_TRIAL_TEXT_SIZE];
     int code = 0;
     for (size_t i = 0; i < process_count; i++) {
         if (processes[i].kind == ADMIN_SETUP_NODE &&
-            admin_setup_data_check_level(admin_setup_setting(&processes[i], "dir", dir)) != 0)
+            admin_setup_data_check_level(admin_setup_setting(&processes[i], "dir").text) != 0)
             return 2;
         if (!admin_setup_trial(&machine, &processes[i], processes[i].settings, text))
             code = admin_refuse("%s would not serve after a restart:\n%s", processes[i].name, text);
@@ -219,15 +219,16 @@ static int try_all(void)
 /* Fails for a node whose disk is empty. The node's own message advises a format by hand, which is wrong here. */
 static int check_disk(const struct admin_setup_process *process)
 {
-    char dir[ADMIN_SETUP_VALUE_SIZE];
-    if (process->kind != ADMIN_SETUP_NODE || admin_setup_setting(process, "dir", dir)[0] != '/' ||
-        !admin_setup_data_is_empty(dir))
+    const struct admin_text dir = admin_setup_setting(process, "dir");
+    if (process->kind != ADMIN_SETUP_NODE || dir.text[0] != '/' ||
+        !admin_setup_data_is_empty(dir.text))
         return 0;
     return admin_fail(
         "%s cannot start, because %s is empty or missing. If its disk is not "
         "mounted, mount it. If the data is lost, give this machine the invite again "
         "with `torc-setup%s%s <INVITE`, which makes a new node and prints the next step",
-        process->name, dir, machine.own_dir ? " --dir " : "", machine.own_dir ? machine.etc : "");
+        process->name, dir.text, machine.own_dir ? " --dir " : "",
+        machine.own_dir ? machine.etc : "");
 }
 
 static int change(enum verb verb, const struct admin_setup_process *process)

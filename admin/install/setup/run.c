@@ -308,8 +308,7 @@ bool admin_setup_began_before(const struct admin_setup_machine *machine,
 bool admin_setup_awaits_restart(const struct admin_setup_machine *machine,
                                 const struct admin_setup_process *process)
 {
-    char key_file[ADMIN_SETUP_VALUE_SIZE];
     return admin_setup_began_before(machine, process, process->settings) ||
            admin_setup_began_before(machine, process,
-                                    admin_setup_setting(process, "key_file", key_file));
+                                    admin_setup_setting(process, "key_file").text);
 }

@@ -17,8 +17,7 @@ static_assert((int)ADMIN_SETUP_NODES_MAX <= (int)ADMIN_TEXTS_MAX, "each node can
 
 static bool has_file(const char *dir, const char *name)
 {
-    char path[PATH_MAX];
-    return access(admin_setup_path(path, "%s/%s", dir, name), F_OK) == 0;
+    return access(admin_path(dir, name).text, F_OK) == 0;
 }
 
 /* A run writes `invite-made` before the settings, and `options` after them. So settings with only the first note are
@@ -80,26 +79,26 @@ void admin_setup_size_print(const struct admin_setup_wishes *wishes, FILE *out)
 /* ---- Nodes that share disks ---- */
 
 /* The nodes take the disks in turn. Later runs recognise this layout by the names. `index` counts from 0. */
-static const char *shared_dir(const struct admin_texts *disks, size_t index, char path[PATH_MAX])
+static struct admin_text shared_dir(const struct admin_texts *disks, size_t index)
 {
-    return admin_setup_path(path, "%s/torc-node-%zu", disks->items[index % disks->count],
-                            index + 1);
+    return admin_text("%s/torc-node-%zu", disks->items[index % disks->count], index + 1);
 }
 
 static struct admin_texts shared_dirs(const struct admin_texts *disks, uint64_t nodes)
 {
-    static char paths[ADMIN_SETUP_NODES_MAX][PATH_MAX];
+    static struct admin_text paths[ADMIN_SETUP_NODES_MAX];
     struct admin_texts dirs = {.count = nodes};
-    for (size_t i = 0; i < nodes; i++)
-        dirs.items[i] = shared_dir(disks, i, paths[i]);
+    for (size_t i = 0; i < nodes; i++) {
+        paths[i] = shared_dir(disks, i);
+        dirs.items[i] = paths[i].text;
+    }
     return dirs;
 }
 
 static bool is_layout_of(const struct admin_texts *disks, const struct admin_texts *dirs)
 {
-    char path[PATH_MAX];
     for (size_t i = 0; i < dirs->count; i++) {
-        if (strcmp(shared_dir(disks, i, path), dirs->items[i]) != 0)
+        if (strcmp(shared_dir(disks, i).text, dirs->items[i]) != 0)
             return false;
     }
     return disks->count < dirs->count;
@@ -112,8 +111,8 @@ static struct admin_texts disks_of(const struct admin_texts *dirs)
     struct admin_texts disks = {0};
     for (size_t i = 0; i < dirs->count; i++) {
         const char *dir = dirs->items[i], *slash = strrchr(dir, '/');
-        disks.items[disks.count++] =
-            admin_setup_path(paths[i], "%.*s", slash != NULL ? (int)(slash - dir) : 0, dir);
+        ADMIN_STORE(paths[i], "%.*s", slash != NULL ? (int)(slash - dir) : 0, dir);
+        disks.items[disks.count++] = paths[i];
         if (is_layout_of(&disks, dirs))
             return disks;
     }
@@ -139,7 +138,7 @@ static struct admin_setup_disk measure_disk(const char *dir)
     char path[PATH_MAX];
     struct stat file;
     struct statvfs disk;
-    admin_setup_path(path, "/.%s", dir);
+    ADMIN_STORE(path, "/.%s", dir);
     for (char *slash; (slash = strrchr(path, '/')) != NULL; *slash = '\0') {
         if (stat(path, &file) == 0 && statvfs(path, &disk) == 0)
             return (struct admin_setup_disk){.device = file.st_dev,
@@ -174,7 +173,7 @@ static uint64_t surviving_nodes(const struct admin_setup_machine *machine,
     for (unsigned number = ADMIN_SETUP_NODES_MAX; number > wishes->data.count; number--) {
         admin_setup_process_of(machine, wishes, ADMIN_SETUP_NODE, number, &node);
         if (wishes->data.count > 0)
-            shared_dir(&wishes->data, number - 1, node.dir);
+            ADMIN_STORE(node.dir, "%s", shared_dir(&wishes->data, number - 1).text);
         if (has_node(node.dir))
             return number;
     }

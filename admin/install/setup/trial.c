@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "admin/client/target.h"
 #include "admin/install/cluster/review.h"
 #include "admin/install/setup/lines.h"
 #include "admin/install/setup/run.h"
@@ -11,35 +12,36 @@
 static bool can_listen(struct base_bytes values, const char *name,
                        char text[ADMIN_SETUP_TRIAL_TEXT_SIZE])
 {
-    char value[ADMIN_SETUP_VALUE_SIZE], address[NET_ADDRESS_TEXT_SIZE], why[NET_TCP_TEXT_SIZE];
+    const struct admin_text value = admin_setup_lines_value(values, name);
+    char why[NET_TCP_TEXT_SIZE];
     struct net_tcp_listener listener;
-    net_address_join(admin_setup_lines_value(values, name, value), 0 /* port */, address);
-    enum torc_status status = net_tcp_listen(address, 1 /* backlog */, why, &listener);
+    enum torc_status status = net_tcp_listen(admin_address(value.text, 0 /* port */).text,
+                                             1 /* backlog */, why, &listener);
     if (status == TORC_OK)
         close(listener.fd);
     if (status == TORC_IO)
-        snprintf(text, ADMIN_SETUP_TRIAL_TEXT_SIZE,
-                 "%s is %s, which must be an IP address of this machine: %s", name, value, why);
+        admin_store(text, ADMIN_SETUP_TRIAL_TEXT_SIZE,
+                    "%s is %s, which must be an IP address of this machine: %s", name, value.text,
+                    why);
     return status != TORC_IO;
 }
 
 /* Servers run in the root directory. */
-static const char *file_of(struct base_bytes values, const char *name, char path[PATH_MAX])
+static struct admin_text file_of(struct base_bytes values, const char *name)
 {
-    char value[ADMIN_SETUP_VALUE_SIZE];
-    admin_setup_lines_value(values, name, value);
-    return admin_setup_path(path, "%s%s", value[0] == '/' ? "" : "/", value);
+    const struct admin_text value = admin_setup_lines_value(values, name);
+    return value.text[0] == '/' ? value : admin_path("", value.text);
 }
 
 static bool has_usable_certificate(struct base_bytes values, char text[ADMIN_SETUP_TRIAL_TEXT_SIZE])
 {
     static_assert((int)ADMIN_SETUP_TRIAL_TEXT_SIZE >= (int)TLS_TEXT_SIZE, "the text fits");
-    char value[ADMIN_SETUP_VALUE_SIZE], cert[PATH_MAX], key[PATH_MAX];
+    const struct admin_text cert = file_of(values, "tls-cert-file"),
+                            key = file_of(values, "tls-key-file");
     struct tls_context *context;
-    if (admin_setup_lines_value(values, "resp.tls_listen", value)[0] == '\0')
+    if (admin_setup_lines_value(values, "resp.tls_listen").text[0] == '\0')
         return true;
-    const struct tls_context_config files = {.cert_file = file_of(values, "tls-cert-file", cert),
-                                             .key_file = file_of(values, "tls-key-file", key)};
+    const struct tls_context_config files = {.cert_file = cert.text, .key_file = key.text};
     if (tls_context_load(&files, text, &context) != TORC_OK)
         return false;
     bool is_usable = admin_review_is_usable(context, text);
@@ -62,8 +64,8 @@ bool admin_setup_trial(const struct admin_setup_machine *machine,
     if (!is_good && said.size == 0)
         base_builder_format(&said, "`%s --check-config` has failed without a message", words[0]);
     if (!is_good)
-        snprintf(text, ADMIN_SETUP_TRIAL_TEXT_SIZE, "%.*s", (int)said.size,
-                 (const char *)said.data);
+        admin_store(text, ADMIN_SETUP_TRIAL_TEXT_SIZE, "%.*s", (int)said.size,
+                    (const char *)said.data);
     for (size_t i = 0; is_good && i < sizeof(addresses) / sizeof(addresses[0]); i++)
         is_good = can_listen(base_builder_bytes(&said), addresses[i], text);
     is_good = is_good && has_usable_certificate(base_builder_bytes(&said), text);

@@ -8,6 +8,7 @@
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
+#include "admin/client/target.h"
 #include "admin/install/cluster/hosts.h"
 #include "admin/install/setup/host.h"
 #include "lib/base/assert.h"
@@ -200,7 +201,6 @@ static int settle_listen(struct admin_setup_wishes *wishes,
                          const struct admin_setup_wishes *earlier)
 {
     static char spelled[NET_ADDRESS_TEXT_SIZE];
-    char with_port[NET_ADDRESS_TEXT_SIZE];
     struct net_address address;
     wishes->listen = wishes->listen != NULL ? wishes->listen : earlier->listen;
     /* Several setups can then share a machine, as 127.0.0.1, 127.0.0.2 and so on. */
@@ -212,7 +212,7 @@ static int settle_listen(struct admin_setup_wishes *wishes,
     if (wishes->listen == NULL)
         wishes->listen = earlier->is_of_ipv4 ? "*" : "::";
     if (!net_address_read(wishes->listen, &address) || address.has_port ||
-        net_address_flaw(net_address_join(address.host, 1, with_port), true /* insecure */) != NULL)
+        net_address_flaw(admin_address(address.host, 1).text, true /* insecure */) != NULL)
         return admin_refuse("--listen is '%s'; it must be an IP address of this machine, or :: for "
                             "all of them, without a port",
                             wishes->listen);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/target.h"
 #include "admin/data/source/psync.h"
 #include "admin/services/follow/applier.h"
 #include "admin/services/follow/audit.h"
@@ -143,9 +144,8 @@ static int address_recall(struct finish *finish)
     const struct admin_follow_position *position = &finish->site.position;
     const struct admin_source_peer *server = &position->streams[0].server;
     struct admin_source *source = &finish->wish->source;
-    char joined[NET_ADDRESS_TEXT_SIZE];
     struct admin_text address = admin_text("%s://%s", position->has_tls ? "rediss" : "redis",
-                                           net_address_join(position->host, server->port, joined));
+                                           admin_address(position->host, server->port).text);
     int code = admin_source_open(source, address.text, &finish->wish->login);
     if (code != 0)
         return code;

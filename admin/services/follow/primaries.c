@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "admin/cli/text.h"
+#include "admin/client/target.h"
 #include "admin/data/source/visit.h"
 #include "admin/services/frame/log.h"
 #include "lib/base/assert.h"
@@ -71,18 +72,18 @@ bool admin_primaries_name(struct admin_primaries *primaries, char error[ADMIN_SO
 }
 
 /* The first spool is the directory itself, so its lock covers the other spools. */
-static const char *dir_of(const struct admin_primaries *primaries, size_t index, char dir[PATH_MAX])
+static struct admin_text dir_of(const struct admin_primaries *primaries, size_t index)
 {
-    admin_store(dir, PATH_MAX, "%s/primary-%zu", primaries->dir, index + 1);
-    return index == 0 ? primaries->dir : dir;
+    return index == 0 ? admin_text("%s", primaries->dir)
+                      : admin_text("%s/primary-%zu", primaries->dir, index + 1);
 }
 
 static bool spool_open(struct admin_primaries *primaries, size_t index,
                        char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    char dir[PATH_MAX];
+    const struct admin_text dir = dir_of(primaries, index);
     const struct admin_source_replica_config config = {.source = &primaries->servers[index],
-                                                       .dir = dir_of(primaries, index, dir),
+                                                       .dir = dir.text,
                                                        .spool_size_max = primaries->spool_size_max /
                                                                          primaries->layout.count};
     TORC_ASSERT(primaries->replicas[index] == NULL);
@@ -100,16 +101,16 @@ bool admin_primaries_open(struct admin_primaries *primaries, char error[ADMIN_SO
 
 void admin_primaries_close(struct admin_primaries *primaries, bool removes)
 {
-    char dir[PATH_MAX], error[ADMIN_SOURCE_ERROR_SIZE];
+    char error[ADMIN_SOURCE_ERROR_SIZE];
     TORC_ASSERT(!removes || primaries->replicas[0] != NULL);
     for (size_t i = ADMIN_FOLLOW_PRIMARIES_MAX; i-- > 0;) {
         if (removes && primaries->replicas[i] == NULL &&
-            access(dir_of(primaries, i, dir), F_OK) == 0)
+            access(dir_of(primaries, i).text, F_OK) == 0)
             (void)spool_open(primaries, i, error);
         admin_source_replica_close(primaries->replicas[i], removes);
         primaries->replicas[i] = NULL;
         if (removes && i > 0)
-            (void)rmdir(dir_of(primaries, i, dir));
+            (void)rmdir(dir_of(primaries, i).text);
     }
 }
 
@@ -188,10 +189,8 @@ bool admin_primaries_watch(struct admin_primaries *primaries, char error[ADMIN_S
         if (admin_source_peer_equal(named, &layout->primaries[i]) ||
             !owns_slots(primaries, i, named))
             continue;
-        char address[NET_ADDRESS_TEXT_SIZE];
         admin_service_log(BASE_LOG_INFO, "import_progress", "%s has taken over the slots of %s",
-                          net_address_join(named->host, named->port, address),
-                          primaries->servers[i].name);
+                          admin_address(named->host, named->port).text, primaries->servers[i].name);
         layout->primaries[i] = *named;
         replica_restart(primaries, i, false /* removes */);
     }

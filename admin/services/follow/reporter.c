@@ -5,6 +5,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
+#include "admin/client/target.h"
 #include "admin/data/source/promotions.h"
 #include "admin/services/follow/lag.h"
 #include "admin/services/frame/log.h"
@@ -85,11 +86,10 @@ static void primary_look(struct admin_reporter *reporter, size_t index,
     sight->snapshot_size += source->snapshot_size;
     sight->lacks_snapshot_size |= source->snapshot_size == 0;
     sight->spool_size += source->spool_size;
-    char address[NET_ADDRESS_TEXT_SIZE];
     /* The receiver's own text advises a restart of the whole import. */
     if (sight->trouble[0] == '\0' && source->needs_snapshot && reporter->count > 1)
         ADMIN_STORE(sight->trouble, "no server continues the stream of the primary %s",
-                    net_address_join(source->host, source->port, address));
+                    admin_address(source->host, source->port).text);
     else if (sight->trouble[0] == '\0')
         memcpy(sight->trouble, source->trouble, sizeof(sight->trouble));
     sight->catches_up &= has_snapshot && lag->catches_up && sight->trouble[0] == '\0';
@@ -118,10 +118,9 @@ static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
         if (source.promoted.port != 0)
             promoted = source.promoted;
     }
-    char address[NET_ADDRESS_TEXT_SIZE];
     if (ret_sight->trouble[0] == '\0' && promoted.port != 0)
         ADMIN_STORE(ret_sight->trouble, ADMIN_SOURCE_PROMOTED ": %s",
-                    net_address_join(promoted.host, promoted.port, address));
+                    admin_address(promoted.host, promoted.port).text);
     reporter->reached_ms = ret_sight->reached_ms;
     if (reporter->has_next_map)
         cluster_map_copy(&reporter->map, &reporter->next_map);

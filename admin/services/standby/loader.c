@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "admin/data/points/lineage.h"
 #include "admin/services/standby/loader_int.h"
 #include "lib/base/assert.h"
@@ -63,10 +64,7 @@ const char *admin_loader_failure(const struct admin_loader *loader)
 bool loader_fail(struct admin_loader *loader, enum admin_loader_status status, const char *format,
                  ...)
 {
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(loader->failure, sizeof(loader->failure), format, arguments);
-    va_end(arguments);
+    ADMIN_FORMAT(loader->failure, format);
     loader->status = status;
     return false;
 }

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/hash.h"
 
 #define TARGET_NAME "target"
@@ -31,10 +32,9 @@ void admin_standby_spool_fini(struct admin_standby_spool *spool)
     base_builder_fini(&spool->part);
 }
 
-static const char *part_name(uint64_t part, char name[NAME_SIZE])
+static struct admin_text part_name(uint64_t part)
 {
-    snprintf(name, NAME_SIZE, PART_PREFIX "%" PRIu64, part + 1);
-    return name;
+    return admin_text(PART_PREFIX "%" PRIu64, part + 1);
 }
 
 static bool put(struct admin_standby_spool *spool, const char *name, uint64_t seed)
@@ -68,13 +68,12 @@ static bool get(struct admin_standby_spool *spool, const char *name, uint64_t se
 
 bool admin_standby_spool_add(struct admin_standby_spool *spool, const struct shard_load_item *item)
 {
-    char name[NAME_SIZE];
     size_t size = spool->last.size;
     shard_load_item_append(&spool->last, item);
     spool->size += spool->last.size - size;
     if (spool->last.size < spool->part_size)
         return true;
-    bool is_stored = put(spool, part_name(spool->part_count, name), spool->id + spool->part_count);
+    bool is_stored = put(spool, part_name(spool->part_count).text, spool->id + spool->part_count);
     spool->part_count++;
     spool->last.size = 0;
     return is_stored;
@@ -117,9 +116,8 @@ bool admin_standby_spool_open(struct admin_standby_spool *spool,
 bool admin_standby_spool_read(struct admin_standby_spool *spool, uint64_t part,
                               struct base_bytes *ret_items)
 {
-    char name[NAME_SIZE];
     bool is_last = part == spool->part_count;
-    if (!is_last && !get(spool, part_name(part, name), spool->id + part, &spool->part))
+    if (!is_last && !get(spool, part_name(part).text, spool->id + part, &spool->part))
         return false;
     *ret_items = base_builder_bytes(is_last ? &spool->last : &spool->part);
     return true;

@@ -63,8 +63,7 @@ static struct admin_site *enter(struct end *end)
 
 static bool has_file(const char *dir, const char *name)
 {
-    char path[PATH_MAX];
-    return snprintf(path, sizeof(path), "%s/%s", dir, name) < PATH_MAX && access(path, F_OK) == 0;
+    return access(admin_path(dir, name).text, F_OK) == 0;
 }
 
 static int end_open(struct end *end)

@@ -38,14 +38,13 @@ static void tear_down(void)
 Test(births, one_cluster_stays_whole, .fini = tear_down)
 {
     static const struct admin_birth silent;
-    char text[ADMIN_BIRTHS_TEXT_SIZE];
     answer(1, &older);
     answer(2, &silent);
     answer(3, &older);
     cr_assert_not(admin_births_part(&status));
     for (size_t i = 0; i < NODES; i++)
         cr_assert_not_null(status.nodes[i].reply);
-    cr_assert_not(admin_births_text(&status, text));
+    cr_assert(admin_births_text(&status).text[0] == '\0');
 }
 
 /* Node 3 belongs to a younger cluster. Its leaders do not count, and the text names both clusters

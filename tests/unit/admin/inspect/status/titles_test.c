@@ -9,18 +9,18 @@
 static const char *title(enum admin_code code, const uint32_t *nodes)
 {
     static struct admin_problem_kind whole;
-    static char text[ADMIN_TITLE_SIZE];
+    static struct admin_text text;
     struct admin_machines machines;
     whole = (struct admin_problem_kind){.first.code = code};
     for (; *nodes != 0; nodes++) {
         whole.nodes[whole.node_count++] = whole.groups[whole.group_count++] = *nodes;
         whole.count++;
     }
-    text[0] = '\0';
+    text.text[0] = '\0';
     admin_machines_find(&site.status, &machines);
-    admin_title_add(&whole, &machines, text);
+    admin_title_add(&whole, &machines, &text);
     admin_machines_free(&machines);
-    return text;
+    return text.text;
 }
 
 #define TITLE(code, ...) title(ADMIN_##code, (const uint32_t[]){__VA_ARGS__, 0})

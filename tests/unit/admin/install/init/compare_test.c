@@ -26,20 +26,18 @@ static struct cluster_map *map_of(uint32_t node_count, uint32_t shard_count)
 
 Test(compare, names_the_options_that_differ)
 {
-    char text[512], small[16];
+    char text[512];
     struct cluster_map *existing = map_of(3, 3), *given = map_of(3, 3);
-    admin_map_compare(existing, given, text, sizeof(text));
+    ADMIN_STORE(text, "%s", admin_map_compare(existing, given).text);
     cr_assert_str_eq(text, "");
     admin_map_free(given);
 
     given = map_of(2, 5);
-    admin_map_compare(existing, given, text, sizeof(text));
+    ADMIN_STORE(text, "%s", admin_map_compare(existing, given).text);
     cr_assert_str_eq(text,
                      "it has 3 shards, given were 5; it has 3 replicas of each, given were 2; "
                      "it has a node 3 too");
-    admin_map_compare(existing, given, small, sizeof(small));
-    cr_assert_eq(strlen(small), sizeof(small) - 1);
-    admin_map_compare(given, existing, text, sizeof(text));
+    ADMIN_STORE(text, "%s", admin_map_compare(given, existing).text);
     cr_assert_not_null(strstr(text, "node 3 is not in it"));
     admin_map_free(given);
 
@@ -47,7 +45,7 @@ Test(compare, names_the_options_that_differ)
     given->nodes[0].storage.bytes[5] ^= 1;
     given->nodes[1].address[strlen(given->nodes[1].address) - 1] = '9';
     given->lease_ms = 100;
-    admin_map_compare(existing, given, text, sizeof(text));
+    ADMIN_STORE(text, "%s", admin_map_compare(existing, given).text);
     cr_assert_str_eq(text, "its lease is 0 ms, given was 100 ms; in it node 1 has another storage "
                            "id; in it node 2 has the address tcp://127.0.0.1:7001");
     admin_map_free(given);

@@ -36,7 +36,7 @@ static const char *warnings(uint32_t replicas, const uint32_t *nodes, uint32_t c
     struct admin_map_spec spec = {.replica_count = replicas, .node_count = count};
     for (uint32_t i = 0; i < count; i++)
         spec.nodes[i].id = nodes[i];
-    admin_init_warnings(&spec, text, sizeof(text));
+    ADMIN_STORE(text, "%s", admin_init_warnings(&spec).text);
     return text;
 }
 

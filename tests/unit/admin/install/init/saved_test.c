@@ -40,9 +40,9 @@ Test(saved, the_map_reads_back_and_labels_make_no_difference)
     cr_assert(saved.init->made_ms == 77 && saved.spec.shard_count == 2);
     cr_assert_str_eq(saved.spec.nodes[0].host, "a");
     spec.nodes[0].host[0] = 'b';
-    cr_assert_not(admin_saved_differs(&saved, &spec, text, sizeof(text)));
+    cr_assert(admin_saved_compare(&saved, &spec).text[0] == '\0');
     spec.nodes[0].storage.bytes[0]++;
-    cr_assert(admin_saved_differs(&saved, &spec, text, sizeof(text)));
+    cr_assert(admin_saved_compare(&saved, &spec).text[0] != '\0');
     admin_saved_free(&saved);
     cr_assert(admin_saved_remove(dir) == 0 && !admin_saved_exists(dir));
     scratch_remove(dir);

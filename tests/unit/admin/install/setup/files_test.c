@@ -9,8 +9,8 @@ static void write_pair(const char *key, const char *certificate)
     files[0] = (struct admin_setup_file){.content = base_bytes_text(key),
                                          .owner = &machine.users[0].owner};
     files[1] = (struct admin_setup_file){.content = base_bytes_text(certificate)};
-    admin_setup_path(files[0].path, "%s/key", dir);
-    admin_setup_path(files[1].path, "%s/crt", dir);
+    ADMIN_STORE(files[0].path, "%s/key", dir);
+    ADMIN_STORE(files[1].path, "%s/crt", dir);
     struct admin_batch batch;
     cr_assert_eq(admin_setup_files_plan(&writer, files, 2), 0);
     admin_batch_begin(&batch);

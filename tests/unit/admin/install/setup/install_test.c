@@ -61,9 +61,8 @@ Test(admin_setup_install, a_node_does_not_leave_its_data_behind)
 /* --force would put the default directory back into the file. */
 Test(admin_setup_install, force_does_not_leave_data_behind_that_was_moved_by_hand)
 {
-    char settings[PATH_MAX];
     fixture_begin("");
-    scratch_write(dir, "node-1.yaml", admin_setup_path(settings, "dir: %s/moved\n", dir));
+    scratch_write(dir, "node-1.yaml", admin_text("dir: %s/moved\n", dir).text);
     wishes.nodes = 1;
     wishes.routers = 0;
     cr_assert_eq(mkdir("moved", S_IRWXU), 0);

@@ -6,11 +6,10 @@ Test(admin_setup_lines, a_value_is_read_as_people_write_it)
 {
     static const char *const texts[] = {"zone: it's\n", "zone : \"it's\"  # mine", "zone: it's # 1",
                                         "# zone: b\nzones: c\nzone:\n  'it''s'\nhost: a\n"};
-    char value[ADMIN_SETUP_VALUE_SIZE];
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
-        cr_assert_str_eq(admin_setup_lines_value(base_bytes_text(texts[i]), "zone", value), "it's");
-    cr_assert_str_empty(admin_setup_lines_value(base_bytes_text("a:\n  zone: b\n"), "zone", value));
-    cr_assert_str_empty(admin_setup_lines_value(base_bytes_text("zone:"), "zone", value));
+        cr_assert_str_eq(admin_setup_lines_value(base_bytes_text(texts[i]), "zone").text, "it's");
+    cr_assert_str_empty(admin_setup_lines_value(base_bytes_text("a:\n  zone: b\n"), "zone").text);
+    cr_assert_str_empty(admin_setup_lines_value(base_bytes_text("zone:"), "zone").text);
 }
 
 Test(admin_setup_lines, only_the_lines_of_one_setting_change)

@@ -40,13 +40,12 @@ Test(admin_setup_machine, the_longest_directory_gives_whole_settings)
 {
     struct admin_setup_process router;
     struct base_builder text = base_builder_empty(base_allocator_system());
-    char value[ADMIN_SETUP_VALUE_SIZE], path[PATH_MAX];
     fixture_begin("");
     cr_assert_eq(admin_setup_wishes_complete(&wishes, &earlier, &invite), 0);
-    admin_setup_path(machine.etc, "/%0198d", 0);
+    ADMIN_STORE(machine.etc, "/%0198d", 0);
     admin_setup_process_of(&machine, &wishes, ADMIN_SETUP_ROUTER, 1, &router);
     admin_setup_settings(&machine, &wishes, &router, &text);
-    cr_assert_str_eq(admin_setup_lines_value(base_builder_bytes(&text), "key_file", value),
-                     admin_setup_path(path, "%s/router.key", machine.etc));
+    cr_assert_str_eq(admin_setup_lines_value(base_builder_bytes(&text), "key_file").text,
+                     admin_text("%s/router.key", machine.etc).text);
     base_builder_fini(&text);
 }

@@ -33,10 +33,10 @@ static bool is_sized(void)
 
 static void expect_dir(size_t number, const char *name)
 {
-    char path[PATH_MAX], here[PATH_MAX];
+    char here[PATH_MAX];
     cr_assert_leq(number, sized.data.count);
     cr_assert_not_null(realpath(".", here));
-    cr_assert_str_eq(sized.data.items[number - 1], admin_setup_path(path, "%s/%s", here, name));
+    cr_assert_str_eq(sized.data.items[number - 1], admin_path(here, name).text);
 }
 
 static void format(const char *path)
@@ -104,7 +104,6 @@ Test(admin_setup_size, an_invite_for_routers_gets_no_nodes)
 
 Test(admin_setup_size, nodes_take_the_disks_in_turn_also_in_later_runs)
 {
-    char path[PATH_MAX];
     wishes.data = (struct admin_texts){{"x", "y/"}, 2};
     wishes.nodes = 4;
     cr_assert(is_sized());
@@ -112,7 +111,7 @@ Test(admin_setup_size, nodes_take_the_disks_in_turn_also_in_later_runs)
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_setup_wishes_write(&sized, &text);
     scratch_write(dir, ".setup/options",
-                  admin_setup_path(path, "%.*s", (int)text.size, (const char *)text.data));
+                  admin_text("%.*s", (int)text.size, (const char *)text.data).text);
     base_builder_fini(&text);
     cr_assert_eq(admin_setup_wishes_read(".setup/options", &earlier), 0);
     wishes.nodes = ADMIN_SETUP_UNSET;

@@ -31,10 +31,10 @@ Test(admin_setup_trial, an_expired_certificate_fails)
 {
     char settings[PATH_MAX];
     fixture_begin(SERVER);
-    admin_setup_path(settings,
-                     "resp.tls_listen: '127.0.0.1:1'\ntls-cert-file: '%s/tls.crt'\n"
-                     "tls-key-file: '%s/tls.key'\n",
-                     dir, dir);
+    ADMIN_STORE(settings,
+                "resp.tls_listen: '127.0.0.1:1'\ntls-cert-file: '%s/tls.crt'\n"
+                "tls-key-file: '%s/tls.key'\n",
+                dir, dir);
     craft((struct craft){.name = "tls", .hosts = "DNS:a"});
     cr_assert(passes(settings), "%s", text);
     craft((struct craft){.name = "tls", .hosts = "DNS:a", .shift_days = -5});

@@ -23,9 +23,8 @@ Test(admin_setup_wishes, an_option_keeps_its_last_value)
     cr_assert_str_eq(next.zone, "rack-1");
     cr_assert_str_eq(next.metrics, "on");
     cr_assert_str_eq(next.listen, "127.0.0.1");
-    char path[PATH_MAX], real[PATH_MAX];
-    cr_assert_str_eq(next.data.items[0],
-                     admin_setup_path(path, "%s/a disk/node", realpath(dir, real)));
+    char real[PATH_MAX];
+    cr_assert_str_eq(next.data.items[0], admin_text("%s/a disk/node", realpath(dir, real)).text);
 }
 
 Test(admin_setup_wishes, wrong_ones_are_refused)

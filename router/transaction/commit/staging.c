@@ -554,8 +554,8 @@ void router_stagings_check(const struct router *router, size_t count)
     for (const struct router_staging *at = router_transactions_of(router)->stagings; at != NULL;
          at = at->next, count--) {
         const struct router_batch *batch = at->batch;
-        bool pauses =
-            batch->phase != ROUTER_PHASE_RUNNING && batch->pending == batch->first->call->pending;
+        bool pauses = batch->phase != ROUTER_PHASE_RUNNING && !batch->publishing.waits &&
+                      batch->pending == batch->first->call->pending;
         TORC_ASSERT(count > 0 && batch->staging == at);
         TORC_ASSERT(pauses == (at->resume_at_us != BASE_NEVER));
         TORC_ASSERT(at->next_row <= batch->space.count);

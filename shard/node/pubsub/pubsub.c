@@ -82,7 +82,8 @@ struct node_pubsub *node_pubsub_new(struct node_core *node)
         .relay = &pubsub->relay,
         .send = send_to,
         .context = pubsub,
-        .prng = base_prng_seeded(config->seed ^ (uint64_t)config->id << 32 ^ config->incarnation)};
+        .prng =
+            base_prng_seeded(config->seed + ((uint64_t)config->id << 40) + config->incarnation)};
     shard_sequencer_clear(&pubsub->sequencer);
     return pubsub;
 }

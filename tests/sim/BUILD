@@ -120,6 +120,8 @@ cc_library(
         "ledger.c",
         "library.c",
         "map.c",
+        "messages/messages.c",
+        "messages/record.c",
         "narrowing.c",
         "network.c",
         "old_logs/check.c",
@@ -184,6 +186,8 @@ cc_library(
         "jobs/orders.h",
         "keys.h",
         "ledger.h",
+        "messages/messages.h",
+        "messages/record.h",
         "moves.h",
         "narrowing.h",
         "network.h",
@@ -235,6 +239,7 @@ cc_library(
         "//lib/wire:body",
         "//lib/wire:envelope",
         "//lib/wire:op",
+        "//lib/wire:publisher",
         "//paxos",
         "//ring",
         "//ring/cluster",
@@ -550,6 +555,22 @@ sh_test(
         "quick",
     ],
 )
+
+# Publishers and subscribers.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--messages --consensus mixed " + options],
+        tags = ["harness"] + tags,
+    )
+    for name, options, tags in [
+        ("messages_test", "--seeds 1..20", ["quick"]),
+        ("messages_long_test", "--seeds 1..600", ["long"]),
+        ("messages_long_transactions_long_test", "--long --seeds 1..100", ["long"]),
+    ]
+]
 
 # Large values on slow links.
 sh_test(

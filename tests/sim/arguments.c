@@ -34,6 +34,8 @@ static const char help[] =
     "  --collections         clients also use hashes, lists, sets, sorted sets and streams\n"
     "  --bitmaps             with --collections: and strings that grow beyond value_size_max\n"
     "  --caches              clients also use the routers' caches, and CLIENT TRACKING\n"
+    "  --messages            clients publish and subscribe; goes only with --long and "
+    "--collections\n"
     "  --long                routers commit tiny transactions in parts; goes with each of these\n"
     "  --hot-keys            routers hand the transactions of hot keys to each other, and die "
     "meanwhile\n"
@@ -113,6 +115,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--collections", AT(narrowing.collections), 0, 0},
                                       {"--bitmaps", AT(narrowing.bitmaps), 0, 0},
                                       {"--caches", AT(narrowing.caches), 0, 0},
+                                      {"--messages", AT(narrowing.messages), 0, 0},
                                       {"--rounds", AT(narrowing.rounds), 0, 0},
                                       {"--hot-keys", AT(narrowing.hot_keys), 0, 0},
                                       {"--confirm", AT(narrowing.confirm), 0, 0},
@@ -246,6 +249,11 @@ static void check(const struct sim_arguments *arguments)
         (n->zones || n->recover || n->bitmaps || n->caches || n->bandwidth || n->overload ||
          n->long_transactions || n->history || n->confirm || n->three_phase))
         refuse("--old-logs goes with no other scenario than --collections");
+    if (n->messages && (n->zones || n->recover || n->caches || n->bandwidth || n->overload ||
+                        n->old_logs || n->history || n->confirm || n->rounds || n->hot_keys))
+        refuse("--messages goes with no other scenario than --long and --collections");
+    if (n->messages && n->routers == 1)
+        refuse("--messages needs two routers");
     struct sim_narrowing rest = *n;
     rest.partial = false;
     rest.seconds = rest.clients = 0;

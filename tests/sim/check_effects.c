@@ -109,7 +109,7 @@ static void note_internal(struct sim *sim, uint32_t group, const struct wire_req
 }
 
 /* Notes what a request, or one group's part of it, adds to counters. All operations on one key are in the same part. A
- * router that runs a batch itself writes the sum instead, which hides what was added. */
+ * router that runs a batch itself writes the sum instead, which hides what was added. It runs all writes that have events. */
 static void note_additions(struct sim *sim, const struct wire_request *request,
                            struct wire_client_id client, uint64_t number)
 {
@@ -117,7 +117,8 @@ static void note_additions(struct sim *sim, const struct wire_request *request,
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
         const struct sim_key *key = counter_of(sim, op.key);
-        if (key != NULL && op.type == WIRE_OP_PUT && sim_keeps_strict_order(sim))
+        if (key != NULL && op.type == WIRE_OP_PUT &&
+            (sim_keeps_strict_order(sim) || sim->options.has_events))
             sim->ledger->effects.unsure |= bit_of(sim, key);
         if (key == NULL || op.type != WIRE_OP_ADD)
             continue;
@@ -182,7 +183,7 @@ static void note_three_phases(struct sim *sim, uint32_t group, const struct wire
 }
 
 static void note_request(struct sim *sim, uint32_t group, const struct wire_request *request,
-                         struct ledger_proposal *proposal)
+                         uint64_t clock, struct ledger_proposal *proposal)
 {
     struct txn_entry_prepare prepare;
     struct txn_entry_commit commit;
@@ -192,6 +193,7 @@ static void note_request(struct sim *sim, uint32_t group, const struct wire_requ
     if (wire_request_is_of_round(request))
         return;
     if ((request->flags & WIRE_REQUEST_INTERNAL) == 0) {
+        messages_note_proposed(sim, request, clock, false /* is_prepared */);
         note_additions(sim, request, request->client, request->number);
         note_executor(sim, request->client, request->number, request->last_time, proposal);
         return;
@@ -202,6 +204,7 @@ static void note_request(struct sim *sim, uint32_t group, const struct wire_requ
             wire_request_read(prepare.request, &no_limits, &part) == TORC_OK) {
             note_additions(sim, &part, client_of(&prepare.age), prepare.age.number);
             note_locks(sim, &part);
+            messages_note_proposed(sim, &part, clock, true /* is_prepared */);
         }
         if ((op.type == WIRE_OP_TXN_COMMIT || op.type == WIRE_OP_TXN_DECIDE) &&
             txn_entry_commit_read(op.value, &commit) == TORC_OK)
@@ -248,7 +251,7 @@ void check_effects_proposed(struct sim *sim, const struct store_record *record,
             sim_fail(sim, "codec", "group %u: a request beyond the limits is proposed",
                      record->group);
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
-        note_request(sim, record->group, &request, proposal);
+        note_request(sim, record->group, &request, entry.clock, proposal);
         if ((request.flags & WIRE_REQUEST_INTERNAL) != 0)
             note_internal(sim, record->group, &request, proposal);
         has_writes |= (request.flags & WIRE_REQUEST_INTERNAL) == 0;

@@ -132,8 +132,8 @@ void check_expiry_asked(struct sim *sim, struct sim_key *key, struct sim_task *t
     drop_old_puts(sim, key);
     expiry->puts = base_array_reserve(sim->allocator, expiry->puts, &expiry->capacity,
                                       expiry->count + 1, sizeof(*expiry->puts));
-    bool is_batched =
-        sim_keeps_strict_order(sim) && sim->routers[sim->clients[task->client].router].is_whole;
+    bool is_batched = (sim_keeps_strict_order(sim) || sim->options.has_events) &&
+                      sim->routers[sim->clients[task->client].router].is_whole;
     const uint64_t *lead_lost_ms = &sim->lead_lost_ms[check_moves_owner(sim, name)];
     expiry->puts[expiry->count++] =
         (struct sim_put){.value = base_hash(task->op.value),

@@ -60,6 +60,7 @@ void client_fini(struct sim *sim)
 {
     jobs_fini(sim);
     caches_free(sim);
+    messages_free(sim);
     for (uint32_t i = 0; i < sim->options.clients; i++)
         stream_fini(sim, &sim->clients[i]);
     for (uint32_t i = 0; i < sim->key_count; i++) {
@@ -103,7 +104,8 @@ uint64_t client_router_unknown(const struct sim *sim, const struct sim_client *c
 void client_begin(struct sim *sim, struct sim_client *client, struct sim_task *task)
 {
     task->busy = true;
-    task->is_batched = sim_keeps_strict_order(sim) && sim->routers[client->router].is_whole;
+    task->is_batched = (sim_keeps_strict_order(sim) || sim->options.has_events) &&
+                       sim->routers[client->router].is_whole;
     task->unknown_before = client_router_unknown(sim, client);
     client->in_flight++;
     client->burst++;

@@ -193,6 +193,7 @@ bool connections_act(struct sim *sim, struct sim_router *router,
         if (stream == NULL) {
             again |= sim->load != NULL       ? load_act(sim, router, &actions[i])
                      : sim->canaries != NULL ? canaries_act(sim, router, &actions[i])
+                     : sim->messages != NULL ? messages_act(sim, router, &actions[i])
                                              : caches_act(sim, router, &actions[i]);
             continue;
         }

@@ -33,7 +33,8 @@ enum sim_need {
     SIM_OF_OLD_LOGS = 1024, /* The same for batches with --old-logs, from 40 seeds on. */
     SIM_ROUNDS =
         4096, /* The same for batches with --rounds and no other scenario, from 40 seeds on. */
-    SIM_HOT_KEYS = 8192, /* The same for batches with --hot-keys, from 40 seeds on. */
+    SIM_HOT_KEYS = 8192,     /* The same for batches with --hot-keys, from 40 seeds on. */
+    SIM_OF_MESSAGES = 16384, /* The same for batches with --messages. */
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -304,6 +305,15 @@ enum sim_need {
     X(stale_reads_judged, SIM_OF_CACHES) /* They have missed an acknowledged write. */             \
     X(keys_invalidated, SIM_OF_CACHES)                                                             \
     X(caches_forgotten, SIM_OF_CACHES)                                                             \
+    /* Runs with --messages. */                                                                    \
+    X(arrivals_judged, SIM_OF_MESSAGES)                                                            \
+    X(events_delivered, SIM_OF_MESSAGES)                                                           \
+    X(expiries_delivered, SIM_OF_MESSAGES)                                                         \
+    X(keys_expired_before_commit, false) /* They have had no `expired`. */                         \
+    X(library_events, SIM_OF_MESSAGES)                                                             \
+    X(unanswered_commits_judged, SIM_OF_MESSAGES) /* They have taken effect. */                    \
+    X(subscribers_closed, SIM_OF_MESSAGES)                                                         \
+    X(planned_runs, SIM_OF_MESSAGES)                                                               \
     /* Runs with --long. */                                                                        \
     X(long_runs, SIM_LONG)                                                                         \
     X(long_commits, SIM_LONG)                                                                      \

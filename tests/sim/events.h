@@ -47,6 +47,7 @@ enum sim_event_type {
     SIM_SETTINGS,  /* Changes a setting or the access record. */
     SIM_INDEXES,   /* Adds or removes an index of names. */
     SIM_CACHES,    /* See caches.h. */
+    SIM_MESSAGES,  /* See messages/messages.h. */
     SIM_BANDWIDTH, /* See bandwidth.h. */
     SIM_RECORDING, /* See recording.h. */
 };

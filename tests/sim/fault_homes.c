@@ -55,12 +55,14 @@ void fault_homes_meet_request(struct sim *sim, struct sim_router *router,
                               const struct wire_request *request)
 {
     const struct sim_options *options = &sim->options;
-    if (!options->narrowing.hot_keys || sim->healed || sim->now_us < sim->quiet_until_us)
+    if ((!options->narrowing.hot_keys && !options->has_homes) || sim->healed ||
+        sim->now_us < sim->quiet_until_us)
         return;
     bool is_aimed_at = uses_reply_row(request);
     if (!is_aimed_at && wire_request_writes(request) && sim_chance(sim, HOMES_PER_MILLE))
         home_announce(sim, router, request);
-    if (!is_aimed_at || !sim_chance(sim, FAULTS_PER_MILLE))
+    if (!is_aimed_at || messages_are_planned(sim) ||
+        !sim_chance(sim, options->has_homes ? 4 * FAULTS_PER_MILLE : FAULTS_PER_MILLE))
         return;
     uint64_t kind = sim_draw(sim, 0, 2);
     if (kind == 0 && sim_has(sim, SIM_FAULT_routers)) {

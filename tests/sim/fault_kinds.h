@@ -87,6 +87,11 @@ enum sim_fault {
 
 #define SIM_FAULTS_ALL ((UINT64_C(1) << SIM_FAULT_COUNT) - 1)
 
+/* With --messages, a run that has `drains` and no other kinds than these makes only planned changes. */
+#define SIM_FAULTS_PLANNED                                                                         \
+    (UINT64_C(1) << SIM_FAULT_drains | UINT64_C(1) << SIM_FAULT_routers |                          \
+     UINT64_C(1) << SIM_FAULT_moves | UINT64_C(1) << SIM_FAULT_repairs)
+
 /* Reads "none", "all", or names with commas between them. Returns false for an unknown name. */
 bool sim_faults_parse(const char *text, uint64_t *ret_faults);
 /* Writes a set of kinds as sim_faults_parse reads it. */

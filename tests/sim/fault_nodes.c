@@ -67,6 +67,11 @@ void fault_pauses(struct sim *sim)
  * noticed. */
 void fault_long_pauses(struct sim *sim)
 {
+    if (sim->options.narrowing.messages && sim_chance(sim, 500)) {
+        /* The router's session may end meanwhile. */
+        pause_router(sim, sim_draw(sim, 1000000, NODES_ROUTER_PAUSE_US_MAX));
+        return;
+    }
     struct sim_host *host = fault_some_host(sim);
     if (host->node == NULL || host->paused)
         return;
@@ -464,10 +469,20 @@ void fault_drain(struct sim *sim, struct sim_host *host)
     map_tool_send(sim, host->index, WIRE_TYPE_PLACE, &place.base);
 }
 
+/* An operator stops a node only while all others run. */
+static bool are_all_running(const struct sim *sim)
+{
+    for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        if ((host->node == NULL && host->fatal == NULL) || host->stop.signal_ms != 0)
+            return false;
+    }
+    return true;
+}
+
 void fault_drains(struct sim *sim)
 {
     struct sim_host *host = fault_some_host(sim);
-    if (sim_driver_chance(sim, 500))
+    if (sim_driver_chance(sim, 500) && (!messages_are_planned(sim) || are_all_running(sim)))
         stops_begin(sim, host);
     else
         fault_drain(sim, host);
@@ -477,7 +492,11 @@ void fault_routers(struct sim *sim)
 {
     sim_happened(sim, SIM_FAULT_routers);
     struct sim_router *router = &sim->routers[sim_draw(sim, 0, sim->options.routers - 1)];
-    if (sim_driver_chance(sim, 400))
+    bool is_planned = messages_are_planned(sim);
+    /* A program with libtorc would be killed, since the simulator does not let it wait for its events. */
+    if (is_planned && (!router->is_whole || router->stop != SIM_ROUTER_SERVES))
+        return;
+    if (is_planned || sim_driver_chance(sim, 400))
         router_stop_begin(sim, router);
     else
         sim_router_kill(sim, router);

@@ -128,7 +128,8 @@ static void hold_node(struct sim *sim)
 static bool may_crash(struct sim *sim, const struct sim_host *host)
 {
     return sim->born && !sim->healed && sim->now_us >= sim->quiet_until_us &&
-           fault_is_crashable(sim, host) && !fault_is_guarded(sim, host);
+           !messages_are_planned(sim) && fault_is_crashable(sim, host) &&
+           !fault_is_guarded(sim, host);
 }
 
 /* Stops a node for good, or for long enough that the logs go on without it. */

@@ -43,7 +43,9 @@ struct sim_host *fault_any_host(struct sim *sim)
 
 struct sim_host *fault_some_host(struct sim *sim)
 {
-    struct sim_host *leader = host_leader(sim, (uint32_t)sim_draw(sim, 0, sim->group_last));
+    uint32_t group = (uint32_t)sim_draw(sim, 0, sim->group_last);
+    bool aims_at_sequencer = sim->options.narrowing.messages && sim_chance(sim, 500);
+    struct sim_host *leader = host_leader(sim, aims_at_sequencer ? CLUSTER_PLACEMENT_GROUP : group);
     return leader != NULL && !fault_is_guarded(sim, leader) && sim_chance(sim, 600)
                ? leader
                : fault_any_host(sim);

@@ -80,7 +80,7 @@ void library_hear(struct sim *sim, struct libtorc_client *library)
 {
     for (struct libtorc_call *call; (call = libtorc_client_done(library)) != NULL;) {
         sim->coverage->library_replies++;
-        if (!load_hear(sim, call))
+        if (!load_hear(sim, call) && !messages_hear(sim, call))
             hear(sim, call->context, call->reply);
         libtorc_call_free(call);
     }
@@ -92,6 +92,10 @@ void library_close(struct sim *sim, struct libtorc_client *library)
     sim->coverage->libraries_closed++;
     for (struct libtorc_call *call; (call = libtorc_client_done(library)) != NULL;) {
         struct sim_task *task = call->context;
+        if (messages_hear(sim, call)) {
+            libtorc_call_free(call);
+            continue;
+        }
         if (torc_reply_status(call->reply) != TORC_CLOSED)
             fail(sim, task, call->reply);
         if (torc_reply_outcome(call->reply) == TORC_DID_NOT_HAPPEN)

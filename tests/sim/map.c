@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/wire/keyspace.h"
 #include "ring/cluster/codec.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
@@ -61,6 +62,9 @@ void map_make(struct sim *sim)
     map->commit =
         options->narrowing.three_phase ? CLUSTER_COMMIT_THREE_PHASE : CLUSTER_COMMIT_TWO_PHASE;
     map->limits = options->limits;
+    if (options->has_events)
+        map->keyspace_events = WIRE_KEYSPACE_BY_KEY | WIRE_KEYSPACE_GENERIC | WIRE_KEYSPACE_STRING |
+                               WIRE_KEYSPACE_EXPIRED;
     for (uint32_t i = 0; i < map->node_count; i++) {
         map->nodes[i].id = i + 1;
         memcpy(map->nodes[i].storage.bytes, sim->hosts[i].superblock.storage_id, WIRE_ID_SIZE);

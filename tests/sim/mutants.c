@@ -75,7 +75,7 @@ static const char all_checkers[] =
     "goodput rebound unknown debt reader deleter copy outcomes "
     "served prompt flapping verdict readiness kept repaired "
     "bank expiring flushes hot indexes journal listing model progress ranges recover serial skew "
-    "rounds swaps watch fields removal levels migrations";
+    "rounds swaps watch fields removal levels migrations pubsub";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {
@@ -195,6 +195,12 @@ static bool is_of_caches(const struct mutant *mutant)
            mutant->other <= TORC_MUTANT_SCRIPT_TRACKS_LATE;
 }
 
+static bool is_of_messages(const struct mutant *mutant)
+{
+    return mutant->other >= TORC_MUTANT_TICKET_NOT_AWAITED &&
+           mutant->other <= TORC_MUTANT_EXPIRY_LEFT_TO_SUCCESSOR;
+}
+
 static bool is_of_bandwidth(const struct mutant *mutant)
 {
     return mutant->other >= TORC_MUTANT_QUEUED_ENTRY_REPEATED &&
@@ -252,7 +258,7 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
         is_of_caches(mutant) || is_of_confirm(mutant) || is_of_history(mutant) ||
         is_of_overload(mutant) || is_of_partial(mutant) || is_of_orders(mutant) ||
-        is_of_rounds(mutant) || is_of_old_logs(mutant))
+        is_of_rounds(mutant) || is_of_old_logs(mutant) || is_of_messages(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -295,6 +301,7 @@ static uint64_t search_start(const struct mutant *mutant, uint64_t seed, uint64_
                                             .narrowing.recover = is_of_recovery(mutant),
                                             .narrowing.collections = is_of_collections(mutant),
                                             .narrowing.caches = is_of_caches(mutant),
+                                            .narrowing.messages = is_of_messages(mutant),
                                             .narrowing.rounds = is_of_rounds(mutant),
                                             .narrowing.confirm = is_of_confirm(mutant),
                                             .narrowing.history = is_of_history(mutant),

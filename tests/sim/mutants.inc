@@ -381,6 +381,16 @@
 {"HOME_TAKES_OLD_HANDOVER", NULL, 0},
 {"RECALL_IGNORES_REPLIES", NULL, 0},
 
+/* The seeds of these are those of runs with --messages. */
+{"TICKET_NOT_AWAITED", "pubsub", 1},
+{"TICKET_LOSS_UNTOLD", "pubsub", 1},
+{"MESSAGE_NOT_AWAITED", "pubsub", 1},
+{"MESSAGE_GAP_IGNORED", "pubsub", 1},
+{"SUBSCRIBER_OUTLIVES_SESSION", "pubsub", 1},
+{"SUBSCRIBE_IGNORES_LEASES", "pubsub", 1},
+{"SEQUENCER_KEEPS_STATE", "pubsub", 1},
+{"EXPIRY_LEFT_TO_SUCCESSOR", "pubsub", 1},
+
 /* No run has a standby. The tests of admin/services/standby find these bugs. */
 {"STANDBY_LATE_LOAD_COUNTS", NULL, 0},
 {"STANDBY_REMOVES_EXPIRED", NULL, 0},

@@ -28,7 +28,7 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
            n->three_phase || n->zones || n->recover || n->collections || n->long_transactions ||
            n->rounds || n->hot_keys || n->caches || n->bandwidth || n->confirm || n->history ||
-           n->overload || n->partial || n->orders || n->old_logs;
+           n->overload || n->partial || n->orders || n->old_logs || n->messages;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -68,6 +68,8 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         sim_options_draw_rounds(options);
     if (narrowing->hot_keys)
         sim_options_draw_hot_keys(options);
+    if (narrowing->messages)
+        sim_options_draw_messages(options);
     if (narrowing->confirm)
         sim_options_draw_confirm(options);
     set(&options->nodes, narrowing->nodes);
@@ -118,6 +120,8 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --hot-keys");
     if (narrowing->caches)
         fprintf(out, " --caches");
+    if (narrowing->messages)
+        fprintf(out, " --messages");
     if (narrowing->bandwidth)
         fprintf(out, " --bandwidth");
     if (narrowing->overload)

@@ -21,6 +21,7 @@ struct sim_narrowing { /* 0: as drawn. */
     bool hot_keys;          /* See fault_homes.c. */
     bool rounds;            /* See rounds/rounds.h. */
     bool caches;            /* See caches.h. */
+    bool messages;          /* See messages/messages.h. */
     bool bandwidth;         /* See bandwidth.h. */
     bool overload;          /* See overload/run.h. */
     bool orders;            /* See resize/README.md. */

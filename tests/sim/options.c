@@ -483,6 +483,62 @@ void sim_options_draw_hot_keys(struct sim_options *options)
     options->faults |= UINT64_C(1) << SIM_FAULT_routers;
 }
 
+/* A fault that closes a subscriber hides what it has missed before. So the runs are short, and many have few faults. */
+void sim_options_draw_messages(struct sim_options *options)
+{
+    enum { ELECTION_MS = 300, LEASE_MS = 100, DRIFT = 24 };
+    static const enum sim_fault aimed[] = {
+        SIM_FAULT_routers,     SIM_FAULT_pauses,     SIM_FAULT_long_pauses, SIM_FAULT_stragglers,
+        SIM_FAULT_partitions,  SIM_FAULT_singled,    SIM_FAULT_crashes,     SIM_FAULT_deposed,
+        SIM_FAULT_lossy_links, SIM_FAULT_slow_links, SIM_FAULT_drains,      SIM_FAULT_moves};
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x707562737562));
+    struct base_prng *prng = &drawn;
+    struct shard_timing *timing = &options->node.timing;
+    options->has_events = chance(prng, 500);
+    options->has_library = options->has_events && chance(prng, 250);
+    options->has_homes = !options->has_library && chance(prng, 400);
+    options->routers = SIM_ROUTERS_MAX;
+    options->groups = (uint32_t)draw(prng, 2, SIM_BORN_GROUPS_MAX);
+    options->vnode_bits = (uint32_t)draw(prng, 3, 4);
+    options->clients = 2; /* The other clients only have to be there. */
+    options->think_us_mean = draw(prng, 50000, 200000);
+    options->inflight_max += 16;
+    options->chaos_us = draw(prng, 2000000, chance(prng, 200) ? 12000000 : 5000000);
+    options->fault_us_mean = options->chaos_us / draw(prng, 2, 20);
+    options->loss = 1 + (options->loss >> draw(prng, 0, 6));
+    options->stragglers = 1 + (options->stragglers >> draw(prng, 0, 6));
+    uint64_t repairs = options->faults & UINT64_C(1) << SIM_FAULT_repairs;
+    if (options->seed % 4 == 0) {
+        options->faults = (SIM_FAULTS_PLANNED & ~(UINT64_C(1) << SIM_FAULT_repairs)) | repairs;
+        options->weights[SIM_FAULT_drains] = 10;
+        options->weights[SIM_FAULT_routers] = 3;
+    } else if (chance(prng, 700)) {
+        options->faults = UINT64_C(1) << SIM_FAULT_duplicates | (chance(prng, 500) ? repairs : 0);
+        for (size_t i = 0; i < sizeof(aimed) / sizeof(aimed[0]); i++)
+            options->faults |= (uint64_t)chance(prng, 250) << aimed[i];
+    }
+    /* A write that times out closes subscribers. So planned work needs the timeout and the room of production. */
+    if (options->seed % 4 == 0 || options->narrowing.faults_given) {
+        options->request_timeout_ms = 5000;
+        options->node.waiting_bytes_max = 0;
+        options->node.records_bytes_max = options->node.memory.memory_records = 4 << 20;
+        options->node.request_time_max_ms = 60000;
+    }
+    /* The sequencer's times are constants, which are made for the election timeout of production. */
+    if (timing->election_timeout_ms < ELECTION_MS) {
+        timing->election_timeout_ms = ELECTION_MS;
+        timing->heartbeat_interval_ms = ELECTION_MS / 4;
+        if (options->node.timing.rest_interval_ms != 0)
+            timing->rest_interval_ms = ELECTION_MS * (uint32_t)draw(prng, 1, 10);
+    }
+    /* Its term trusts the clocks as leases do, and only runs with leases have such clocks. */
+    if (options->lease_ms == 0) {
+        options->lease_ms = LEASE_MS;
+        options->rate_min = options->rate_min < 1000 - DRIFT ? 1000 - DRIFT : options->rate_min;
+        options->rate_max = options->rate_max > 1000 + DRIFT ? 1000 + DRIFT : options->rate_max;
+    }
+}
+
 /* In some runs with wrong clocks only one clock is wrong, by more than the run lasts. The others
  * are right, so checkers can compare the clocks of groups with the true time. */
 static void draw_wrong_clock(struct sim_options *options)
@@ -569,6 +625,8 @@ void sim_options_print(const struct sim_options *o, FILE *out)
     if (o->narrowing.long_transactions)
         fprintf(out, " long_ms=%u long_keys=%u/%u part=%u stall=%d", o->long_timeout_ms,
                 o->long_key_counts[0], o->long_key_counts[1], o->part_size, (int)o->stall);
+    if (o->narrowing.messages)
+        fprintf(out, " events=%d library=%d homes=%d", o->has_events, o->has_library, o->has_homes);
     fprintf(out, " crowd=%u round_faults=%u", o->crowd_count, o->round_faults);
     fprintf(out, " limits=%u/%u/%u records=%llu request_time_ms=%llu", o->limits.key_size_max,
             o->limits.value_size_max, o->limits.request_size_max,

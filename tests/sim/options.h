@@ -106,6 +106,9 @@ struct sim_options {
     uint32_t other_jobs_share; /* With --rounds: per mille of pipelines that have other jobs too. */
     uint32_t several_keys_share; /* The same of the plain commands that are a MULTI or an MGET. */
 
+    /* For --messages: keyspace notifications are on; the second router is a program with libtorc; see fault_homes.c. */
+    bool has_events, has_library, has_homes;
+
     struct overload_plan overload;
     struct partial_plan partial;
     struct wire_limits limits;      /* In the first cluster map. */
@@ -129,6 +132,8 @@ void sim_options_draw_bandwidth(struct sim_options *options);
 void sim_options_draw_long(struct sim_options *options);
 /* The same for --hot-keys. */
 void sim_options_draw_hot_keys(struct sim_options *options);
+/* The same for --messages. */
+void sim_options_draw_messages(struct sim_options *options);
 /* The same for --rounds, after those of the other scenarios. */
 void sim_options_draw_rounds(struct sim_options *options);
 /* The same for --history. */

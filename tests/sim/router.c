@@ -77,6 +77,7 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
     struct router_config config = presets_router();
     config.courier = courier_config(sim, router);
     config.clients_max = SIM_CLIENTS_MAX + (sim->options.narrowing.caches ? SIM_PROBES : 0);
+    config.clients_max += sim->options.narrowing.messages ? 2 * MESSAGES_PROBES : 0;
     config.cache_size_max = sim->options.seed % 4 == 0 ? 4096 : 1 << 20;
     config.tracked_keys_max = sim->options.seed % 5 == 0 ? 10 : 0;
     config.client_inflight_max = router->commands_max;
@@ -109,6 +110,9 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
         config.tracked_keys_max = 0;
     }
     config.client_id_before = (uint64_t)(router->life * SIM_ROUTERS_MAX + router->index) << 32;
+    /* A router with a name holds its first commands until it has a map, as in production. */
+    if (sim->options.narrowing.messages)
+        config.name = router->index == 0 ? "r1" : "r2";
     config.version = "0";
     config.run_id = "0000000000000000000000000000000000000000";
     config.resp_address = "127.0.0.1:7379";
@@ -124,6 +128,8 @@ static bool is_whole(const struct sim *sim, uint32_t index)
         return index != SIM_BANDWIDTH_ROUTER;
     if (sim->options.narrowing.overload)
         return index == 0 || !sim->options.overload.has_library;
+    if (sim->options.narrowing.messages)
+        return index == 0 || !sim->options.has_library;
     bool is_likely = sim->options.narrowing.collections || sim->options.narrowing.long_transactions;
     return index == 0 || sim->options.narrowing.rounds || sim->options.narrowing.hot_keys ||
            sim->options.narrowing.caches || sim->options.narrowing.partial ||
@@ -135,7 +141,7 @@ static bool is_whole(const struct sim *sim, uint32_t index)
 static bool is_library(const struct sim *sim, uint32_t index)
 {
     struct base_prng drawn = base_prng_seeded(sim->options.seed ^ UINT64_C(0x6C6962) ^ index);
-    if (sim->options.narrowing.overload)
+    if (sim->options.narrowing.overload || sim->options.narrowing.messages)
         return true;
     return !sim->options.narrowing.bandwidth && base_prng_chance(&drawn, 1, 2);
 }

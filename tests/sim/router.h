@@ -7,6 +7,7 @@
 
 #include "router/router.h"
 #include "tests/sim/caches.h"
+#include "tests/sim/messages/messages.h"
 #include "tests/sim/network.h"
 #include "tests/sim/overload/load.h"
 #include "lib/wire/dedup.h"

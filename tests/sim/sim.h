@@ -19,7 +19,7 @@
  *   partial/   one lasting fault             resize/     orders to grow, shrink and replace
  *   access.h   the access record              settings.h  settings that change at run time
  *   indexes.h  the indexes of names           old_logs/   disks of an old release
- *   rounds/    rounds of pipelines
+ *   rounds/    rounds of pipelines            messages/   publishers and subscribers
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -132,6 +132,7 @@ struct sim {
 
     /* Clients. */
     struct sim_caches *caches;     /* NULL without --caches. */
+    struct sim_messages *messages; /* NULL without --messages. */
     struct sim_load *load;         /* NULL without --overload. */
     struct sim_canaries *canaries; /* NULL without --partial. */
     struct sim_jobs *jobs;

@@ -69,6 +69,9 @@ static bool is_missing(const struct sim_tally *tally, uint32_t row)
     if (tally->coverage.old_entries > 0)
         return need == SIM_OF_OLD_LOGS && counters(tally)[row] == 0 &&
                tally->seeds >= TALLY_COLLECTIONS_SEEDS;
+    if (tally->coverage.arrivals_judged > 0)
+        return need == SIM_OF_MESSAGES && counters(tally)[row] == 0 &&
+               tally->seeds >= TALLY_COLLECTIONS_SEEDS;
     if (tally->coverage.hot_key_runs > 0)
         return need == SIM_HOT_KEYS && counters(tally)[row] == 0 &&
                tally->seeds >= TALLY_COLLECTIONS_SEEDS;

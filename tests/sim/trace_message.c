@@ -7,6 +7,7 @@
 #include "tests/sim/sim.h"
 #include "shard/txn/message.h"
 #include "lib/wire/bundle.h"
+#include "lib/wire/relay.h"
 
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
 
@@ -276,6 +277,54 @@ static void print_transaction(const struct sim *sim, const struct sim_head *head
            body->moved != NULL ? ", a key has moved" : "");
 }
 
+static void print_items(struct base_bytes items)
+{
+    for (struct wire_published item; wire_published_next(&items, &item);) {
+        if (item.kind >= WIRE_TICKET_ASKED)
+            printf(", %s ticket %llu", item.kind == WIRE_TICKET_ASKED ? "wants" : "returns",
+                   (unsigned long long)base_get_le64(item.channel.data));
+        else
+            printf(", %s%.*s %.*s",
+                   item.kind == WIRE_MESSAGE    ? ""
+                   : item.kind == WIRE_LOST_ALL ? "LOST ALL "
+                                                : "LOST ",
+                   (int)item.channel.size, (const char *)item.channel.data, (int)item.text.size,
+                   (const char *)item.text.data);
+    }
+}
+
+static void print_sequencing(const struct sim *sim, const struct sim_head *head,
+                             const Torc__Wire__Relay *body, struct base_bytes payload)
+{
+    const Torc__Wire__Submit *submit = body->submit;
+    const Torc__Wire__Sequenced *answer = body->sequenced;
+    const Torc__Wire__Confirm *confirm = body->confirm;
+    if (submit == NULL && answer == NULL && confirm == NULL)
+        return;
+    begin(sim, head, 0);
+    if (submit != NULL)
+        printf(" SUBMIT attempt %llu session %04x batch %llu%s",
+               (unsigned long long)submit->attempt, (uint16_t)submit->session,
+               (unsigned long long)submit->number, submit->is_bound ? " bound" : "");
+    else if (answer != NULL && answer->elsewhere)
+        printf(" SEQUENCED elsewhere: n%u", answer->leader);
+    else if (answer != NULL)
+        printf(" SEQUENCED session %04x batch %llu stream %llu..%llu spread %llu lease %u",
+               (uint16_t)answer->session, (unsigned long long)answer->number,
+               (unsigned long long)answer->after, (unsigned long long)answer->position,
+               (unsigned long long)answer->spread, answer->lease_ms);
+    else
+        printf(" %s round %llu%s%s%s%s%s",
+               body->step == TORC__WIRE__RELAY__STEP__CONFIRM ? "CONFIRM" : "CONFIRMED",
+               (unsigned long long)confirm->round, confirm->wants_state ? " wants the state" : "",
+               confirm->has_state ? " has the state" : "", confirm->follows ? " follows" : "",
+               confirm->is_free ? " free" : "", confirm->state != NULL ? " with the state" : "");
+    for (size_t i = 0; answer != NULL && i < answer->n_tickets; i++)
+        printf(", has ticket %llu", (unsigned long long)answer->tickets[i]);
+    print_items(payload);
+    printf("\n");
+}
+
 void sim_trace_message(struct sim *sim, const struct sim_head *head, struct base_bytes bytes)
 {
     struct wire_envelope envelope;
@@ -293,6 +342,8 @@ void sim_trace_message(struct sim *sim, const struct sim_head *head, struct base
         print_confirmations(sim, head, (const Torc__Wire__Replies *)body);
     if (envelope.type == WIRE_TYPE_TRANSACTION)
         print_transaction(sim, head, (const Torc__Wire__Transaction *)body, envelope.payload);
+    if (envelope.type == WIRE_TYPE_RELAY)
+        print_sequencing(sim, head, (const Torc__Wire__Relay *)body, envelope.payload);
     if (envelope.type == WIRE_TYPE_RECOVER_REPLY)
         print_recover_reply(sim, head, (const Torc__Wire__RecoverReply *)body);
 }

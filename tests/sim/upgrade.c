@@ -15,7 +15,7 @@ static bool may_begin_older(const struct sim *sim)
 {
     const struct sim_narrowing *n = &sim->options.narrowing;
     return n->consensus != SIM_RAFT && !n->three_phase && !n->recover && !n->bandwidth &&
-           !n->overload && !n->partial && !n->orders && !n->old_logs;
+           !n->overload && !n->partial && !n->orders && !n->old_logs && !n->messages;
 }
 
 static bool upgrade_is_wanted(const struct sim *sim)

@@ -211,6 +211,9 @@ static void handle(struct sim *sim, const struct sim_event *event)
     case SIM_CACHES:
         caches_step(sim);
         break;
+    case SIM_MESSAGES:
+        messages_step(sim);
+        return;
     case SIM_BANDWIDTH:
         bandwidth_step(sim);
         return;
@@ -520,6 +523,8 @@ uint64_t sim_run(struct sim *sim)
         recover_run(sim);
     if (sim->options.narrowing.caches)
         caches_begin(sim);
+    if (sim->options.narrowing.messages)
+        messages_begin(sim);
     if (sim->options.narrowing.bandwidth)
         bandwidth_step(sim);
     if (sim->options.narrowing.overload)
@@ -532,6 +537,8 @@ uint64_t sim_run(struct sim *sim)
         sim_run_until(sim, sim->stages.stall.until_us);
     if (sim->options.narrowing.history)
         recording_await_overflow(sim);
+    if (sim->options.narrowing.messages)
+        messages_stop(sim);
     faults_heal(sim);
     for (uint32_t i = 0; i < sim->options.routers; i++) {
         if (sim->now_us < sim->routers[i].busy_until_us) /* A router's pause cannot be cut short. */
@@ -542,6 +549,8 @@ uint64_t sim_run(struct sim *sim)
     if (sim->options.narrowing.history)
         recording_end(sim);
     reach_rest_without_stages(sim);
+    if (sim->options.narrowing.messages)
+        messages_end(sim);
     if (sim->options.narrowing.old_logs)
         check_migrations_end(sim);
     if (sim->options.narrowing.collections) {

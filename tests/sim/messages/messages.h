@@ -1,0 +1,39 @@
+/*
+ * tests/sim/messages -- runs with --messages: clients publish and subscribe, and the checker `pubsub` judges what
+ * arrives (record.h).
+ *
+ * Each router gets publishers and subscribers. They are connections without a socket, so the order of all commands,
+ * replies and messages is exactly known. A program with libtorc only makes writes, for the sake of their events.
+ */
+#ifndef TORC_TESTS_SIM_MESSAGES_MESSAGES_H
+#define TORC_TESTS_SIM_MESSAGES_MESSAGES_H
+
+#include "router/router.h"
+
+struct libtorc_call;
+struct sim;
+struct sim_router;
+struct wire_request;
+
+enum { MESSAGES_PUBLISHERS = 3, MESSAGES_PROBES = 6 }; /* For each router. The rest subscribe. */
+
+/* Whether the run has only planned work. Its faults then stop one process at a time, and kill none. */
+bool messages_are_planned(const struct sim *sim);
+
+void messages_begin(struct sim *sim);
+/* The event SIM_MESSAGES: lets idle clients send. */
+void messages_step(struct sim *sim);
+/* Carries out an action for a connection that has no stream. Returns true if router_ready is due again. */
+bool messages_act(struct sim *sim, struct sim_router *router, const struct router_action *action);
+/* Takes a call of libtorc that has ended. False: it belongs to another client. */
+bool messages_hear(struct sim *sim, const struct libtorc_call *call);
+/* A leader proposes a client's request, or a part of one, in an entry with this clock. */
+void messages_note_proposed(struct sim *sim, const struct wire_request *request, uint64_t clock,
+                            bool is_prepared);
+/* Call it before the faults end. Time passes. */
+void messages_stop(struct sim *sim);
+/* Call it at rest: reads all keys, waits for the messages that are still due, and checks the record. Time passes. */
+void messages_end(struct sim *sim);
+void messages_free(struct sim *sim);
+
+#endif /* TORC_TESTS_SIM_MESSAGES_MESSAGES_H */

@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "router/courier/courier_int.h"
+#include "router/courier/notifications.h"
 #include "router/courier/outbox.h"
 #include "router/courier/relay_int.h"
 
@@ -153,6 +154,7 @@ void router_relay_publish(struct router_relay *relay, const struct wire_publishe
 {
     size_t size = wire_published_size(message);
     relay->due_us = 0;
+    relay->has_blind_message |= relay->courier->map == NULL && !message->is_for_clients;
     if (relay->queue.size + size > QUEUE_SIZE_MAX)
         relay->counters.messages_dropped++;
     else
@@ -306,9 +308,30 @@ struct wire_publisher *router_relay_publisher(const struct router_relay *relay)
     return relay->publisher;
 }
 
+void router_relay_note_write(struct router_relay *relay)
+{
+    relay->has_blind_write |= relay->courier->map == NULL;
+}
+
+/* Messages from before the first map would pass the sequencer by, and writes of that time have no events. */
+static void blind_work_lose(struct router_relay *relay)
+{
+    if (router_relay_is_sequenced(relay) && relay->has_blind_message) {
+        messages_drop(relay, &relay->batch);
+        messages_drop(relay, &relay->queue);
+        (void)wire_publisher_add(relay->publisher, (struct wire_published){.kind = WIRE_LOST_ALL});
+    } else if (router_relay_is_sequenced(relay) &&
+               router_notifications_are_on(relay->courier->map, UINT32_MAX)) {
+        wire_publisher_lose_events(relay->publisher);
+    }
+    relay->has_blind_write = relay->has_blind_message = false;
+}
+
 uint64_t router_relay_send(struct router_relay *relay)
 {
     const struct router_courier *courier = relay->courier;
+    if ((relay->has_blind_write || relay->has_blind_message) && courier->map != NULL)
+        blind_work_lose(relay);
     uint64_t at_us = send_to_relays(relay);
     struct wire_submission submission;
     if (!router_relay_is_sequenced(relay))

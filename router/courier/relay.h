@@ -45,6 +45,8 @@ struct wire_publisher *router_relay_publisher(const struct router_relay *relay);
 bool router_relay_has_room(const struct router_relay *relay);
 /* Queues a copy of the message for the other routers. Drops it if the queue is far too long. */
 void router_relay_publish(struct router_relay *relay, const struct wire_published *message);
+/* Call it when a command begins that may write. Without a map, the router does not know that it needs events. */
+void router_relay_note_write(struct router_relay *relay);
 /* Whether no message waits for a relay or the sequencer. */
 bool router_relay_is_drained(const struct router_relay *relay);
 

@@ -91,6 +91,8 @@ static enum router_wait wait_of(struct router *router, const struct router_conne
 bool router_pubsub_intercepts(struct router *router, struct router_connection *connection,
                               const struct router_command *command, enum router_begun *ret_begun)
 {
+    if (command->local == NULL && (command->flags & ROUTER_FLAG_READONLY) == 0)
+        router_relay_note_write(router->relay);
     if ((command->flags & ROUTER_FLAG_PUBSUB) == 0 &&
         router_subscriber_count(&connection->subscriber) == 0)
         return false;

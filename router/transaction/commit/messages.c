@@ -14,6 +14,12 @@ static struct wire_publisher *publisher_of(const struct router *router)
     return router_relay_publisher(router->relay);
 }
 
+/* Until the router has a map, a commit must expect to need its ticket. */
+static bool is_below_level(const struct router *router)
+{
+    return router_courier_map(router->courier) != NULL && !router_relay_is_sequenced(router->relay);
+}
+
 static void wait_begin(struct router_batch *batch, uint64_t until_us)
 {
     batch->pending++;
@@ -99,7 +105,7 @@ bool router_messages_ask_first(struct router_batch *batch)
     const struct router_transaction *at = batch->first;
     while (at != NULL && !needs_ticket(at))
         at = at->next_in_batch;
-    if (at == NULL || !router_relay_is_sequenced(router->relay))
+    if (at == NULL || is_below_level(router))
         return false;
     for (; is_direct && at != NULL; at = at->next_in_batch) {
         if (needs_ticket(at))
@@ -219,7 +225,8 @@ static bool is_over(const struct router_batch *batch)
     const struct router_publishing *own = &batch->publishing;
     return own->has_published
                ? wire_publisher_has_ended(publisher, own->mark)
-               : wire_publisher_may_commit(publisher, own->tickets[own->tickets[1] != 0]);
+               : wire_publisher_may_commit(publisher, own->tickets[own->tickets[1] != 0]) ||
+                     is_below_level(batch->router);
 }
 
 void router_messages_turn(struct router *router)

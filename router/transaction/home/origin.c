@@ -27,6 +27,7 @@ struct reply_row {
     uint64_t until_us;            /* Until then the keys get no other row. */
     bool hands_out;               /* The replies have had data of which they were the only copy. */
     uint64_t recall_at_us;        /* Not BASE_NEVER: no answer can make the recall needless. */
+    uint64_t ticket;              /* For the recall. 0: there is none. */
     struct router_list handovers; /* They have no outcome yet. The oldest is first. */
     struct router_link link;
 };
@@ -246,6 +247,19 @@ static uint64_t recall_at_us(const struct router *router, const struct reply_row
                                            : oldest->began_us + ROUTER_HANDOVER_US;
 }
 
+/* The home's commits with messages hold a ticket on the row until those are out. A reply from the row must not come
+ * sooner, or the client's next message would overtake them. */
+static bool has_ticket(struct router *router, struct reply_row *row)
+{
+    struct wire_publisher *publisher = router_relay_publisher(router->relay);
+    if (row->ticket == 0) {
+        struct base_builder keys = base_builder_empty(router->allocator);
+        wire_ticket_add_key(&keys, key_of(row));
+        row->ticket = wire_publisher_ask(publisher, &keys);
+    }
+    return wire_publisher_may_commit(publisher, row->ticket);
+}
+
 static void recall(struct router *router, struct reply_row *row)
 {
     static const struct router_call_type type = {.done = recall_done,
@@ -403,9 +417,15 @@ uint64_t router_origin_turn(struct router *router)
         struct reply_row *row = link->item;
         next = link->next;
         handovers_send(router, row);
-        if (router->now_us >= recall_at_us(router, row))
+        bool is_due = router->now_us >= recall_at_us(router, row);
+        bool waits = is_due && !has_ticket(router, row);
+        if (is_due && !waits)
             recall(router, row);
-        at_us = base_earlier(at_us, recall_at_us(router, row));
+        if (!is_due && row->call.pending == 0) {
+            wire_publisher_give_back(router_relay_publisher(router->relay), row->ticket);
+            row->ticket = 0;
+        }
+        at_us = base_earlier(at_us, waits ? BASE_NEVER : recall_at_us(router, row));
         if (router->now_us >= row->until_us && row->handovers.count == 0 && row->call.pending == 0)
             row_free(router->allocator, all, row);
     }

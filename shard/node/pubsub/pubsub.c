@@ -208,7 +208,10 @@ static void leadership_follow(struct node_pubsub *pubsub)
     struct consensus_info info;
     struct base_generation generation = {0};
     if (node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info) && info.serving &&
-        node->map.feature_level >= CLUSTER_LEVEL_SAFE)
+        node->map.feature_level >= CLUSTER_LEVEL_SAFE &&
+        /* A node that is elected while it stops would exit with the state. */
+        (pubsub->stop_until_ms == BASE_NEVER ||
+         base_generation_equal(info.generation, pubsub->generation)))
         generation = info.generation;
     if (!base_generation_equal(generation, pubsub->generation) &&
         !(base_generation_is_none(generation) && base_generation_is_none(pubsub->generation))) {

@@ -220,6 +220,8 @@ static void leadership_follow(struct node_pubsub *pubsub)
         pubsub->ask_at_ms = pubsub->confirmed_ms = 0;
         pubsub->free_ms = BASE_NEVER;
         pubsub->has_begun = base_generation_equal(generation, pubsub->owner);
+        /* The publishers stay with the predecessor until its state is fetched, so none of them calls here. */
+        pubsub->wanted_until_ms = node->now_ms + TERM_MS;
     }
     if (!base_generation_is_none(pubsub->owner) && !is_in_term(pubsub) &&
         !base_generation_equal(pubsub->owner, pubsub->generation))
@@ -291,9 +293,8 @@ static void confirmed_receive(struct node_pubsub *pubsub, uint32_t from,
 static uint64_t ask(struct node_pubsub *pubsub)
 {
     const struct node_core *node = pubsub->node;
-    bool succeeds = !pubsub->has_begun && node->now_ms < pubsub->followed_until_ms;
     if (base_generation_is_none(pubsub->generation) ||
-        (!succeeds && pubsub->sequencer.count == 0 && node->now_ms >= pubsub->wanted_until_ms))
+        (pubsub->sequencer.count == 0 && node->now_ms >= pubsub->wanted_until_ms))
         return BASE_NEVER;
     if (node->now_ms < pubsub->ask_at_ms)
         return pubsub->ask_at_ms;

@@ -382,11 +382,20 @@ enum torc_status node_pubsub_receive(struct node_pubsub *pubsub, const struct no
 
 /* ---- The turn ---- */
 
-static bool owes_expiries(const struct node_core *node)
+/* No peer hears a node that has left the map. So one that may leave it counts only while it leads. */
+static bool may_owe_expiries(const struct node_pubsub *pubsub)
 {
+    const struct node_core *node = pubsub->node;
+    const struct cluster_map_node *own = cluster_map_find_node(&node->map, node->config.id);
+    bool stays = own != NULL && own->state == CLUSTER_NODE_ACTIVE;
     for (size_t i = 0; i < node->replica_count; i++) {
-        if (node->replicas[i]->service != NULL &&
-            shard_service_may_publish(node->replicas[i]->service))
+        const struct node_replica *replica = node->replicas[i];
+        struct consensus_info info;
+        if (replica->service != NULL &&
+            (shard_service_may_publish(replica->service) ||
+             (pubsub->stop_until_ms == BASE_NEVER &&
+              (stays ||
+               (node_replica_info(node, replica->group, &info) && info.role == CONSENSUS_LEADER)))))
             return true;
     }
     return false;
@@ -399,8 +408,7 @@ static void publisher_turn(struct node_pubsub *pubsub)
     struct wire_submission submission;
     uint32_t nodes[CLUSTER_REPLICAS_MAX];
     wire_publisher_bind(node->publisher,
-                        shard_expiries_are_on(&node->map) &&
-                            (pubsub->stop_until_ms == BASE_NEVER || owes_expiries(node)));
+                        shard_expiries_are_on(&node->map) && may_owe_expiries(pubsub));
     if (wire_publisher_wake_at_us(node->publisher) > node->now_ms * 1000)
         return;
     const struct cluster_map_group *placement =

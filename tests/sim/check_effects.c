@@ -190,10 +190,10 @@ static void note_request(struct sim *sim, uint32_t group, const struct wire_requ
     struct wire_request part;
     struct wire_op op;
     rounds_note_proposed(sim, group, request);
+    messages_note_proposed(sim, group, request, clock);
     if (wire_request_is_of_round(request))
         return;
     if ((request->flags & WIRE_REQUEST_INTERNAL) == 0) {
-        messages_note_proposed(sim, request, clock, false /* is_prepared */);
         note_additions(sim, request, request->client, request->number);
         note_executor(sim, request->client, request->number, request->last_time, proposal);
         return;
@@ -204,7 +204,7 @@ static void note_request(struct sim *sim, uint32_t group, const struct wire_requ
             wire_request_read(prepare.request, &no_limits, &part) == TORC_OK) {
             note_additions(sim, &part, client_of(&prepare.age), prepare.age.number);
             note_locks(sim, &part);
-            messages_note_proposed(sim, &part, clock, true /* is_prepared */);
+            messages_note_proposed(sim, group, &part, clock);
         }
         if ((op.type == WIRE_OP_TXN_COMMIT || op.type == WIRE_OP_TXN_DECIDE) &&
             txn_entry_commit_read(op.value, &commit) == TORC_OK)

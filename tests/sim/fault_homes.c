@@ -14,6 +14,7 @@ enum {
     LATE_US_MIN = 300000,
     LATE_US_MAX = 1200000,
     FAULTS_PER_MILLE = 8,
+    MESSAGES_FAULTS_PER_MILLE = 120, /* Runs with --messages have far fewer handovers. */
     HOMES_PER_MILLE = 100,
 };
 
@@ -62,7 +63,7 @@ void fault_homes_meet_request(struct sim *sim, struct sim_router *router,
     if (!is_aimed_at && wire_request_writes(request) && sim_chance(sim, HOMES_PER_MILLE))
         home_announce(sim, router, request);
     if (!is_aimed_at || messages_are_planned(sim) ||
-        !sim_chance(sim, options->has_homes ? 4 * FAULTS_PER_MILLE : FAULTS_PER_MILLE))
+        !sim_chance(sim, options->has_homes ? MESSAGES_FAULTS_PER_MILLE : FAULTS_PER_MILLE))
         return;
     uint64_t kind = sim_draw(sim, 0, 2);
     if (kind == 0 && sim_has(sim, SIM_FAULT_routers)) {

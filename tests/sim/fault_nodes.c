@@ -53,6 +53,14 @@ static void pause_for(struct sim *sim, struct sim_host *host, uint64_t us)
                                      .life = host->life});
 }
 
+void fault_pause(struct sim *sim, struct sim_host *host, uint64_t us)
+{
+    if (host->node == NULL || host->paused)
+        return;
+    sim_happened(sim, SIM_FAULT_pauses);
+    pause_for(sim, host, us);
+}
+
 void fault_pauses(struct sim *sim)
 {
     struct sim_host *host = fault_some_host(sim);
@@ -469,9 +477,13 @@ void fault_drain(struct sim *sim, struct sim_host *host)
     map_tool_send(sim, host->index, WIRE_TYPE_PLACE, &place.base);
 }
 
-/* An operator stops a node only while all others run. */
-static bool are_all_running(const struct sim *sim)
+/* An operator stops a node only while all others run, and all groups have leaders. */
+static bool are_all_running(struct sim *sim)
 {
+    for (uint32_t g = 0; g <= sim->group_last; g++) {
+        if (sim->groups[g].replica_count > 0 && host_leader(sim, g) == NULL)
+            return false;
+    }
     for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
         if ((host->node == NULL && host->fatal == NULL) || host->stop.signal_ms != 0)
             return false;

@@ -110,7 +110,8 @@ static void replace_replica(struct sim *sim, const struct cluster_map *map)
     if (there != NULL && there->fate == CLUSTER_STAYS)
         old = *there;
     /* A rebuild in place gives up a copy first, so it counts as the loss of one. */
-    if (old.node == node && !faults_may_forget(sim, &sim->hosts[node - 1]))
+    if (old.node == node &&
+        (messages_are_planned(sim) || !faults_may_forget(sim, &sim->hosts[node - 1])))
         return;
     repairs_replace(sim, group->id, old.id, node);
 }

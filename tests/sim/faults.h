@@ -141,6 +141,7 @@ void fault_log_full(struct sim *sim);
 void fault_slow_disks(struct sim *sim);
 void fault_full(struct sim *sim);
 
+void fault_pause(struct sim *sim, struct sim_host *host, uint64_t us);
 void fault_pauses(struct sim *sim);
 void fault_long_pauses(struct sim *sim);
 void fault_slow_nodes(struct sim *sim);

@@ -382,14 +382,14 @@
 {"RECALL_IGNORES_REPLIES", NULL, 0},
 
 /* The seeds of these are those of runs with --messages. */
-{"TICKET_NOT_AWAITED", "pubsub", 1},
-{"TICKET_LOSS_UNTOLD", "pubsub", 1},
-{"MESSAGE_NOT_AWAITED", "pubsub", 1},
-{"MESSAGE_GAP_IGNORED", "pubsub", 1},
-{"SUBSCRIBER_OUTLIVES_SESSION", "pubsub", 1},
-{"SUBSCRIBE_IGNORES_LEASES", "pubsub", 1},
-{"SEQUENCER_KEEPS_STATE", "pubsub", 1},
-{"EXPIRY_LEFT_TO_SUCCESSOR", "pubsub", 1},
+{"TICKET_NOT_AWAITED", "pubsub", 3},
+{"TICKET_LOSS_UNTOLD", "pubsub", 18},
+{"MESSAGE_NOT_AWAITED", "pubsub", 7},
+{"MESSAGE_GAP_IGNORED", "pubsub", 17},
+{"SUBSCRIBER_OUTLIVES_SESSION", "pubsub", 39},
+{"SUBSCRIBE_IGNORES_LEASES", "pubsub", 67},
+{"SEQUENCER_KEEPS_STATE", "pubsub", 16},
+{"EXPIRY_LEFT_TO_SUCCESSOR", "pubsub", 63},
 
 /* No run has a standby. The tests of admin/services/standby find these bugs. */
 {"STANDBY_LATE_LOAD_COUNTS", NULL, 0},

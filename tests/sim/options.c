@@ -516,6 +516,7 @@ void sim_options_draw_messages(struct sim_options *options)
         options->faults = UINT64_C(1) << SIM_FAULT_duplicates | (chance(prng, 500) ? repairs : 0);
         for (size_t i = 0; i < sizeof(aimed) / sizeof(aimed[0]); i++)
             options->faults |= (uint64_t)chance(prng, 250) << aimed[i];
+        options->faults |= (uint64_t)options->has_homes << SIM_FAULT_pauses;
     }
     /* A write that times out closes subscribers. So planned work needs the timeout and the room of production. */
     if (options->seed % 4 == 0 || options->narrowing.faults_given) {

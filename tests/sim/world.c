@@ -212,7 +212,7 @@ static void handle(struct sim *sim, const struct sim_event *event)
         caches_step(sim);
         break;
     case SIM_MESSAGES:
-        messages_step(sim);
+        messages_step(sim, event->place);
         return;
     case SIM_BANDWIDTH:
         bandwidth_step(sim);

@@ -7,6 +7,8 @@
 #include "lib/base/hlc.h"
 #include "lib/wire/publisher.h"
 #include "router/libtorc/client.h"
+#include "shard/machine/txn/txn.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/messages/record.h"
 #include "tests/sim/resp.h"
@@ -18,6 +20,9 @@ enum {
     ASKED_MAX = 8 * PIPELINE_MAX,
     COMMITS_MAX = 99000, /* Their numbers have RECORD_WORD_SIZE digits. */
     LIFE_MS_MAX = 300,
+    /* Subscribers want this channel only while the other router is cut off. Its lease may then still be valid. */
+    LEASE_CHANNEL = RECORD_BUSY_PATTERN - 1,
+    REMOVAL_FAULTS_PER_MILLE = 40,
     END_STEP_US = 500000,
     /* From rest until the last message or the closing of its subscriber: a term, a silent session, and a margin. */
     DUE_US = 15000000,
@@ -30,7 +35,7 @@ enum role { ROLE_STATUS, ROLE_COMMIT, ROLE_READ, ROLE_SUBSCRIBE, ROLE_UNSUBSCRIB
 
 struct asked {
     enum role role;
-    uint32_t number; /* Of the commit, key or topic. */
+    uint32_t number; /* The commit, key or topic. */
 };
 
 struct probe {
@@ -199,10 +204,8 @@ struct words {
     char text[32];
 };
 
-static struct words publish_draw(struct sim *sim, uint32_t commit)
+static struct words publish_words(struct sim *sim, uint32_t commit, enum record_topic channel)
 {
-    enum record_topic channel =
-        draw(sim, sim_chance(sim, 400) ? RECORD_SHARD : RECORD_BUSY_PATTERN);
     uint32_t number =
         message_new(sim, (struct record_message){.commit = commit, .channel = channel});
     struct words words;
@@ -210,6 +213,20 @@ static struct words publish_draw(struct sim *sim, uint32_t commit)
              channel >= RECORD_SHARD && channel < RECORD_QUIET ? "SPUBLISH" : "PUBLISH",
              record_topic_name(channel), number);
     return words;
+}
+
+static struct words publish_draw(struct sim *sim, uint32_t commit)
+{
+    return publish_words(sim, commit,
+                         draw(sim, sim_chance(sim, 400) ? RECORD_SHARD : RECORD_BUSY_PATTERN));
+}
+
+/* The other publishers of a router that is cut off soon wait for the sequencer. */
+static void lease_user_ask(struct sim *sim, struct probe *probe)
+{
+    const struct asked asked = {ROLE_COMMIT, commit_new(sim, probe)};
+    ask(sim, probe, asked, "%s",
+        publish_words(sim, asked.number, (enum record_topic)LEASE_CHANNEL).text);
 }
 
 static void log_ask(struct sim *sim, struct probe *probe, struct asked asked, uint32_t hot)
@@ -394,20 +411,33 @@ bool messages_hear(struct sim *sim, const struct libtorc_call *call)
 
 /* ---- Entries ---- */
 
+/* A removal is under way for only a moment, so faults at random times would rarely replace its leader. */
+static void removal_meet(struct sim *sim, uint32_t group)
+{
+    if (sim_has(sim, SIM_FAULT_pauses) && !sim->healed && sim->now_us >= sim->quiet_until_us &&
+        sim_chance(sim, REMOVAL_FAULTS_PER_MILLE))
+        sim_push(sim, (struct sim_event){
+                          .at_us = sim->now_us + 1, .type = SIM_MESSAGES, .place = group});
+}
+
 /* The staged operations of a long transaction run at a later time. */
-void messages_note_proposed(struct sim *sim, const struct wire_request *request, uint64_t clock,
-                            bool is_prepared)
+void messages_note_proposed(struct sim *sim, uint32_t group, const struct wire_request *request,
+                            uint64_t clock)
 {
     static const char prefix[] = JOBS_KEY_PREFIX "mx";
-    const bool is_staged = wire_request_is_staged(request);
     struct wire_op op;
-    for (size_t cursor = 0; sim->messages != NULL && wire_op_next(request, &cursor, &op);) {
-        if (!resp_begins(op.key, prefix) || !wire_op_writes(op.type))
-            continue;
-        struct record_key *key = key_at(sim, number_in(op.key, strlen(prefix)));
-        bool sets_expiry = op.expiry_mode == WIRE_EXPIRY_ABSOLUTE;
-        key->has_late_commit |= sets_expiry && (is_staged || op.b <= base_hlc_to_ms(clock));
-        key->has_late_part |= !sets_expiry && (is_staged || is_prepared);
+    if (sim->messages == NULL)
+        return;
+    if ((request->flags & WIRE_REQUEST_INTERNAL) != 0) {
+        if (!shard_op_is_txn(request->ops.data[0]) &&
+            memmem(request->ops.data, request->ops.size, prefix, strlen(prefix)) != NULL)
+            removal_meet(sim, group);
+        return;
+    }
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
+        if (resp_begins(op.key, prefix) && op.expiry_mode == WIRE_EXPIRY_ABSOLUTE &&
+            (wire_request_is_staged(request) || op.b <= base_hlc_to_ms(clock)))
+            key_at(sim, number_in(op.key, strlen(prefix)))->has_late_commit = true;
     }
 }
 
@@ -430,6 +460,15 @@ static void topic_ask(struct sim *sim, struct probe *probe, enum record_topic to
         ends ? "UN" : "", record_topic_name(topic));
 }
 
+static bool is_cut_off(const struct sim *sim, uint32_t router)
+{
+    for (uint32_t node = 0; node < sim->options.nodes; node++) {
+        if (sim->cut[node][SIM_NODES_MAX + router])
+            return true;
+    }
+    return false;
+}
+
 /* All subscribers have a busy channel, whose messages show that they have missed an earlier one. */
 static void subscriber_ask(struct sim *sim, struct probe *probe, bool is_lasting)
 {
@@ -439,6 +478,9 @@ static void subscriber_ask(struct sim *sim, struct probe *probe, bool is_lasting
         if ((lacking >> topic & 1) != 0)
             topic_ask(sim, probe, topic);
     }
+    if (!is_lasting && is_cut_off(sim, 1 - connection_of(sim, probe)->router) !=
+                           ((probe->topics >> LEASE_CHANNEL & 1) != 0))
+        topic_ask(sim, probe, (enum record_topic)LEASE_CHANNEL);
     if (probe->asked_count > 0 || is_lasting || !sim_chance(sim, 150))
         return;
     enum record_topic topic = 1 + draw(sim, count - 1);
@@ -592,7 +634,9 @@ static void probe_ask(struct sim *sim, struct sim_router *router, struct probe *
         return;
     bool is_quiet = all->has_quiet_router && router->index == 0;
     if (!subscribes(sim, router, probe) && !is_quiet && (all->pair != 0 || sim_chance(sim, 300))) {
-        if (router->is_whole)
+        if (router->is_whole && probe == first && sim_has(sim, SIM_FAULT_partitions))
+            lease_user_ask(sim, probe);
+        else if (router->is_whole)
             publisher_ask(sim, probe);
         else
             library_write(sim, router, probe);
@@ -630,9 +674,15 @@ static void probe_step(struct sim *sim, struct sim_router *router, struct probe 
 
 /* ---- The run ---- */
 
-void messages_step(struct sim *sim)
+void messages_step(struct sim *sim, uint32_t group)
 {
     struct sim_messages *all = sim->messages;
+    if (group != 0) {
+        struct sim_host *leader = host_leader(sim, group);
+        if (leader != NULL && !fault_is_guarded(sim, leader) && !sim->healed)
+            fault_pause(sim, leader, sim_draw(sim, 500000, 1500000));
+        return;
+    }
     for (uint32_t i = 0; i < sim->options.routers * MESSAGES_PROBES; i++) {
         uint32_t router = i % sim->options.routers;
         probe_step(sim, &sim->routers[router], &all->probes[router][i / sim->options.routers]);
@@ -651,7 +701,7 @@ void messages_begin(struct sim *sim)
     all->lasting_topics = 1U << RECORD_SHARD | 1U << RECORD_BUSY_PATTERN |
                           (uint32_t)sim_chance(sim, 900) << RECORD_EVENTS;
     sim->coverage->planned_runs += messages_are_planned(sim);
-    messages_step(sim);
+    messages_step(sim, 0 /* group */);
 }
 
 /* The end of the faults would kill a router in its planned stop. */

@@ -21,15 +21,15 @@ enum { MESSAGES_PUBLISHERS = 3, MESSAGES_PROBES = 6 }; /* For each router. The r
 bool messages_are_planned(const struct sim *sim);
 
 void messages_begin(struct sim *sim);
-/* The event SIM_MESSAGES: lets idle clients send. */
-void messages_step(struct sim *sim);
+/* The event SIM_MESSAGES: lets idle clients send. With a group other than 0, it suspends that group's leader instead. */
+void messages_step(struct sim *sim, uint32_t group);
 /* Carries out an action for a connection that has no stream. Returns true if router_ready is due again. */
 bool messages_act(struct sim *sim, struct sim_router *router, const struct router_action *action);
 /* Takes a call of libtorc that has ended. False: it belongs to another client. */
 bool messages_hear(struct sim *sim, const struct libtorc_call *call);
-/* A leader proposes a client's request, or a part of one, in an entry with this clock. */
-void messages_note_proposed(struct sim *sim, const struct wire_request *request, uint64_t clock,
-                            bool is_prepared);
+/* A leader proposes a request, or a part of one, in an entry with this clock. */
+void messages_note_proposed(struct sim *sim, uint32_t group, const struct wire_request *request,
+                            uint64_t clock);
 /* Call it before the faults end. Time passes. */
 void messages_stop(struct sim *sim);
 /* Call it at rest: reads all keys, waits for the messages that are still due, and checks the record. Time passes. */

@@ -175,8 +175,8 @@ static void pair_read(struct sim *sim, struct record *record, uint32_t key, stru
                  is(value, "3") ? 2 : (uint32_t)(is(value, "2") || is(value, "21")));
 }
 
-/* The APPEND's reply tells whether it has met the live key. If not, it follows the `expired`, except in a
- * commit to several shards: the answer does not wait until all of them have applied it.
+/* The APPEND's reply tells whether it has met the live key. If not, its event may overtake the
+ * `expired`: the answer may come from another shard or from the next leader, which do not wait for that.
  *
  * A router computes an expiry time before the commit. If that
  * time has passed when the commit arrives, the shard stores no key. So it removes none, and publishes no `expired`. */
@@ -191,9 +191,7 @@ static void expiring_read(struct sim *sim, struct record *record, uint32_t numbe
     if (key->events[RECORD_APPEND] != 0) {
         struct record_use *append =
             use_of(record, record->messages.list[key->events[RECORD_APPEND]].commit, number);
-        append->rank = append->size == 2   ? 2
-                       : append->size == 1 ? 4 - (uint32_t)key->has_late_part
-                                           : 0;
+        append->rank = append->size == 2 ? 2 : 3;
     }
     if (set->effect == RECORD_MAYBE && set->heard + removal->heard != 0)
         set->effect = RECORD_YES;
@@ -221,7 +219,7 @@ void record_read(struct sim *sim, struct record *record, uint32_t key, struct ba
 
 /* ---- The checks at the end ---- */
 
-/* What one subscriber has received. */
+/* The messages that one subscriber has received. */
 struct look {
     struct sim *sim;
     const struct record *record;

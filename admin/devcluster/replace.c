@@ -11,7 +11,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
-#include "admin/change/nodes/commands.h"
+#include "admin/change/grow/commands.h"
 #include "admin/devcluster/dev.h"
 #include "admin/devcluster/ready.h"
 #include "admin/devcluster/run_file.h"

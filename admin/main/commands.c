@@ -7,8 +7,6 @@
 #include "admin/change/rebalance/explain.h"
 #include "admin/change/rebalance/move_compare.h"
 #include "admin/change/rebalance/move_list.h"
-#include "admin/change/rebalance/rebalance.h"
-#include "admin/change/rebalance/ring_plan.h"
 #include "admin/change/recover/commands.h"
 #include "admin/change/routers/commands.h"
 #include "admin/change/shards/shard.h"

@@ -598,7 +598,7 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
     *ret_text = "";
     if (place->order_step != NULL && map->feature_level >= CLUSTER_LEVEL_ORDERS)
         return apply_step(map, place, ret_text);
-    if (cluster_order_is_under_way(&map->order) && reshapes(place->change_case) &&
+    if (cluster_order_is_exclusive(&map->order) && reshapes(place->change_case) &&
         !TORC_MUTANT(ORDER_NOT_EXCLUSIVE)) {
         *ret_text = cluster_order_busy_text(&map->order);
         return TORC_CONDITION;

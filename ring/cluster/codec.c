@@ -21,6 +21,7 @@ struct map_message {
     struct cluster_balancing_message balancing;
     struct cluster_config_message config;
     Torc__Wire__Order order;
+    Torc__Wire__ShardWish shard_wish;
     uint8_t indexes[WIRE_INDEXES_SIZE_MAX];
     Torc__Wire__Node *nodes, **node_list;
     Torc__Wire__Group *groups, **group_list;
@@ -177,7 +178,7 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
         map_message_settings(map, message);
     if (map->recovery.begun > 0)
         map_message_recovery(map, message);
-    message->order = cluster_order_message(&map->order);
+    message->order = cluster_order_message(&map->order, &message->shard_wish);
     message->map.order = map->order.number > 0 ? &message->order : NULL;
     message->map.balancing = cluster_balancing_message_init(&message->balancing, map, allocator);
     message->map.config = cluster_config_message_init(&message->config, &map->config, allocator);

@@ -531,6 +531,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
             "there is an order, in an initial configuration or below feature level ", ORDERS, "");
     if (map->indexes.count > 0 && map->feature_level < CLUSTER_LEVEL_COSTS)
         return CLUSTER_LEVEL_TEXT("there is an index of names below feature level ", COSTS, "");
+    if (cluster_order_has_one_step(&map->order) && map->feature_level < CLUSTER_LEVEL_SAFE)
+        return CLUSTER_LEVEL_TEXT("there is an order of one step below feature level ", SAFE, "");
     flaw = protocols_flaw(map);
     if (flaw == NULL)
         flaw = members_flaw(map);

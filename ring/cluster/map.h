@@ -185,7 +185,7 @@ struct cluster_map {
     struct cluster_map_moves moves;
     struct cluster_balancing balancing;
     struct cluster_config config;
-    struct cluster_order order; /* The present or last order to grow, shrink or replace. */
+    struct cluster_order order; /* The present or last order. */
     uint32_t next_group;        /* The id of the next new group. It is above all earlier ids. */
     /* Groups that were removed below CLUSTER_LEVEL_CLOSES, without asking their logs whether they
      * still own a vnode. Ascending. */

@@ -2,6 +2,22 @@
 
 #include "lib/base/assert.h"
 
+enum cluster_step cluster_order_own_step(const struct cluster_order *order)
+{
+    const bool runs = order->state == CLUSTER_ORDER_RUNNING;
+    TORC_ASSERT(cluster_order_has_one_step(order));
+    if (order->kind == CLUSTER_ORDER_REBALANCE)
+        return runs ? CLUSTER_STEP_VNODES : CLUSTER_STEP_KEEP_VNODES;
+    return runs && order->kind == CLUSTER_ORDER_ADD_SHARDS ? CLUSTER_STEP_ADD_SHARDS
+                                                           : CLUSTER_STEP_REMOVE_SHARDS;
+}
+
+bool cluster_order_is_exclusive(const struct cluster_order *order)
+{
+    return cluster_order_is_under_way(order) &&
+           (!cluster_order_has_one_step(order) || order->step <= cluster_order_own_step(order));
+}
+
 static uint32_t position_of(const struct cluster_order *order, uint32_t node)
 {
     uint32_t at = 0;
@@ -52,11 +68,26 @@ bool cluster_order_fills(const struct cluster_order *order, uint32_t node)
            !cluster_order_removes(order, node);
 }
 
-const char *cluster_order_kind_name(enum cluster_order_kind kind)
+enum cluster_order_kind cluster_order_direction(const struct cluster_order *order)
 {
-    static const char *const names[] = {"none", "grow", "shrink", "replace"};
-    TORC_ASSERT(kind <= CLUSTER_ORDER_REPLACE);
-    return names[kind];
+    uint32_t joining = 0;
+    for (uint32_t at = 0; at < order->node_count; at++)
+        joining += order->roles[at] == CLUSTER_ROLE_JOINS || order->roles[at] == CLUSTER_ROLE_GAINS;
+    const bool has_joiner = joining > 0, has_leaver = joining < order->node_count;
+    if (order->kind != CLUSTER_ORDER_REPLACE || has_joiner == has_leaver)
+        return order->kind;
+    return has_joiner ? CLUSTER_ORDER_GROW : CLUSTER_ORDER_SHRINK;
+}
+
+const char *cluster_order_name(const struct cluster_order *order)
+{
+    static const char *const names[] = {"none",      "grow",         "shrink",   "replace",
+                                        "shard add", "shard remove", "rebalance"};
+    const enum cluster_order_kind direction = cluster_order_direction(order);
+    TORC_ASSERT(order->kind <= CLUSTER_ORDER_REBALANCE);
+    if (direction != order->kind)
+        return direction == CLUSTER_ORDER_GROW ? "node add" : "node remove";
+    return names[order->kind];
 }
 
 const char *cluster_order_state_name(enum cluster_order_state state)

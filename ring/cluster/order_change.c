@@ -20,9 +20,16 @@ const char *cluster_order_busy_text(const struct cluster_order *order)
     if (order->state == CLUSTER_ORDER_CANCELLING)
         return "the cluster is still taking back a cancelled order; `torc-admin status` shows what "
                "is left";
-    if (order->kind == CLUSTER_ORDER_GROW)
-        return BUSY_TEXT("grow");
-    return order->kind == CLUSTER_ORDER_SHRINK ? BUSY_TEXT("shrink") : BUSY_TEXT("replace");
+    static const char *const texts[] = {[CLUSTER_ORDER_GROW] = BUSY_TEXT("grow"),
+                                        [CLUSTER_ORDER_SHRINK] = BUSY_TEXT("shrink"),
+                                        [CLUSTER_ORDER_REPLACE] = BUSY_TEXT("replace"),
+                                        [CLUSTER_ORDER_ADD_SHARDS] = BUSY_TEXT("shard add"),
+                                        [CLUSTER_ORDER_REMOVE_SHARD] = BUSY_TEXT("shard remove"),
+                                        [CLUSTER_ORDER_REBALANCE] = BUSY_TEXT("rebalance")};
+    const enum cluster_order_kind direction = cluster_order_direction(order);
+    if (direction != order->kind)
+        return direction == CLUSTER_ORDER_GROW ? BUSY_TEXT("node add") : BUSY_TEXT("node remove");
+    return texts[order->kind];
 }
 
 uint32_t cluster_order_count_shards(const struct cluster_map *map, enum cluster_order_kind kind)
@@ -45,6 +52,14 @@ static void revise(struct cluster_order *order, enum cluster_step step)
 
 /* ---- Giving ---- */
 
+bool cluster_order_fits_level(const struct cluster_order *order, const struct cluster_map *map)
+{
+    const bool only_removes = order->kind == CLUSTER_ORDER_REPLACE &&
+                              cluster_order_direction(order) == CLUSTER_ORDER_SHRINK;
+    return map->feature_level >= CLUSTER_LEVEL_SAFE ||
+           (!cluster_order_has_one_step(order) && !only_removes);
+}
+
 static bool fits_kind(const struct cluster_order *wish)
 {
     bool fills = false, removes = false;
@@ -54,7 +69,7 @@ static bool fits_kind(const struct cluster_order *wish)
     }
     if (wish->kind == CLUSTER_ORDER_SHRINK)
         return removes && !fills;
-    return fills && (wish->kind == CLUSTER_ORDER_REPLACE || !removes);
+    return wish->kind != CLUSTER_ORDER_GROW || (fills && !removes);
 }
 
 static bool covers(const struct cluster_order *order, const struct cluster_order *wish)
@@ -112,6 +127,7 @@ static struct cluster_order successor_of(const struct cluster_order *last,
     return (struct cluster_order){.kind = wish->kind,
                                   .by = wish->by,
                                   .began_ms = wish->began_ms,
+                                  .wish = wish->wish,
                                   .number = last->number % UINT32_MAX + 1,
                                   .state = CLUSTER_ORDER_RUNNING,
                                   .shards_before = cluster_order_count_shards(map, wish->kind),
@@ -120,14 +136,35 @@ static struct cluster_order successor_of(const struct cluster_order *last,
                                   .step = CLUSTER_STEP_NODES};
 }
 
+static enum torc_status give_one_step(struct cluster_order *order, const struct cluster_map *map,
+                                      const struct cluster_order *wish, const char **ret_text)
+{
+    if (order->kind == wish->kind && order->wish.command == wish->wish.command)
+        return TORC_OK; /* Only the answer was lost. */
+    if (cluster_order_is_exclusive(order))
+        return refuse(ret_text, TORC_CONDITION, cluster_order_busy_text(order));
+    if (wish->kind == CLUSTER_ORDER_ADD_SHARDS && wish->first_new_shard != map->next_group)
+        return refuse(ret_text, TORC_STALE,
+                      "another command changed the shards meanwhile, so this one has added none; "
+                      "`torc-admin shard list` shows what is there");
+    *order = successor_of(order, map, wish);
+    order->shards = wish->shards;
+    revise(order, cluster_order_own_step(order));
+    return TORC_OK;
+}
+
 enum torc_status cluster_order_give(struct cluster_order *order, const struct cluster_map *map,
                                     const struct cluster_order *wish, const char **ret_text)
 {
-    bool extends = cluster_order_is_under_way(order);
+    if (cluster_order_has_one_step(wish))
+        return give_one_step(order, map, wish, ret_text);
     if (!fits_kind(wish))
-        return refuse(
-            ret_text, TORC_INVALID,
-            "a grow only adds nodes, a shrink only removes nodes, and a replace needs new nodes");
+        return refuse(ret_text, TORC_INVALID,
+                      "a grow only adds nodes, and a shrink only removes nodes");
+    const bool extends = cluster_order_is_under_way(order) && !cluster_order_has_one_step(order);
+    if (!extends && cluster_order_is_exclusive(order) &&
+        !cluster_order_has_role(wish, CLUSTER_ROLE_DEAD))
+        return refuse(ret_text, TORC_CONDITION, cluster_order_busy_text(order));
     if (extends && covers(order, wish))
         return TORC_OK;
     if (extends && !may_extend(order, wish))
@@ -153,7 +190,11 @@ static enum torc_status give(struct cluster_map *map, const Torc__Wire__Order *m
     if (!cluster_order_read_wish(message, &wish))
         return refuse(
             ret_text, TORC_INVALID,
-            "an order has a kind, a measure, and 1 to 256 distinct nodes with a role each");
+            "an order has a kind, a measure, and 1 to 256 distinct nodes with a role each, or a "
+            "wish for shards");
+    if (!cluster_order_fits_level(&wish, map))
+        return refuse(ret_text, TORC_INVALID,
+                      CLUSTER_LEVEL_TEXT("such an order needs feature level ", SAFE, ""));
     for (uint32_t i = 0; i < wish.node_count; i++) {
         if (!cluster_map_had_node(map, wish.nodes[i]))
             return refuse(
@@ -174,12 +215,17 @@ enum torc_status cluster_order_cancel(struct cluster_order *order, const char **
     if (order->step == CLUSTER_STEP_REMOVE_NODES && order->round > 0)
         return refuse(ret_text, TORC_CONDITION,
                       "it is too late for a cancel: the first nodes have left the cluster");
+    if (order->kind == CLUSTER_ORDER_REMOVE_SHARD && order->has_changed_map)
+        return refuse(ret_text, TORC_CONDITION,
+                      "it is too late for a cancel: the shard has begun to close");
     order->state = CLUSTER_ORDER_CANCELLING;
     if (!TORC_MUTANT(ORDER_CANCEL_KEEPS_SHARDS))
         order->shards = order->shards_before;
     /* An order that has waited for a node from its start must not need that node to end. */
     bool has_work = order->has_changed_map || cluster_order_has_role(order, CLUSTER_ROLE_DEAD);
-    revise(order, has_work ? CLUSTER_STEP_KEEP_VNODES : CLUSTER_STEP_REMOVE_NODES);
+    revise(order, cluster_order_has_one_step(order) ? cluster_order_own_step(order)
+                  : has_work                        ? CLUSTER_STEP_KEEP_VNODES
+                                                    : CLUSTER_STEP_REMOVE_NODES);
     return TORC_OK;
 }
 

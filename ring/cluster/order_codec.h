@@ -7,8 +7,9 @@
 #include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/order.h"
 
-/* The message points into the order. */
-Torc__Wire__Order cluster_order_message(const struct cluster_order *order);
+/* The message points into the order, and to `ret_part`. */
+Torc__Wire__Order cluster_order_message(const struct cluster_order *order,
+                                        Torc__Wire__ShardWish *ret_part);
 
 /* Both return false if a field is out of range or a node is named twice. The first reads only the fields that an
  * operator gives. */

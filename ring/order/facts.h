@@ -25,7 +25,9 @@ struct order_facts {
     const uint32_t
         *leaders; /* For each group, the id of the node that leads it, or 0. May be NULL. */
     uint64_t unix_ms;
-    bool is_held; /* A recovery from a lost majority holds the nodes. */
+    bool
+        may_crowd; /* Only for order_plan_preview: the operator may accept too few hosts or zones. */
+    bool is_held;  /* A recovery from a lost majority holds the nodes. */
 };
 
 #endif /* TORC_RING_ORDER_FACTS_H */

@@ -23,7 +23,8 @@ static enum torc_status advise(struct order_plan *plan, const char *advice)
 
 static enum torc_status plan_data(const struct order_facts *facts, struct order_plan *plan)
 {
-    if (facts->order->step > CLUSTER_STEP_VNODES)
+    const bool has_one_step = cluster_order_has_one_step(facts->order);
+    if (facts->order->step > CLUSTER_STEP_VNODES && !has_one_step)
         return order_plan_replicas(facts, plan);
     enum torc_status status = order_plan_shards(facts, plan);
     if (status == TORC_OK)
@@ -35,7 +36,7 @@ static enum torc_status plan_data(const struct order_facts *facts, struct order_
         return ORDER_REFUSE(plan, TORC_CONDITION, "%s", cluster_loading_text(facts->map));
     for (uint32_t i = 0; i < plan->removed_count; i++)
         cluster_map_remove_group(&plan->later, plan->removed[i]);
-    return order_plan_replicas(facts, plan);
+    return has_one_step ? TORC_OK : order_plan_replicas(facts, plan);
 }
 
 enum torc_status order_plan_make(const struct order_facts *facts, struct order_plan *plan)
@@ -44,7 +45,8 @@ enum torc_status order_plan_make(const struct order_facts *facts, struct order_p
     TORC_ASSERT(facts->newcomer_count == 0);
     order_plan_clear(plan);
     order_plan_nodes(facts, plan);
-    if (!order_guard_count(&plan->later, plan->refusal))
+    if (!cluster_order_has_one_step(facts->order) &&
+        !order_guard_count(&plan->later, plan->refusal))
         return advise(plan, "`torc-admin node add ADDRESS` adds one");
     return plan_data(facts, plan);
 }
@@ -88,7 +90,8 @@ static bool has_its_shards(const struct cluster_order *grow, const struct cluste
 static bool is_needless(const struct order_facts *facts, const struct order_plan *plan)
 {
     const struct cluster_map *map = facts->map;
-    if (facts->newcomer_count > 0 || cluster_order_is_under_way(&map->order))
+    if (facts->newcomer_count > 0 ||
+        (cluster_order_is_under_way(&map->order) && !cluster_order_has_one_step(&map->order)))
         return false;
     for (uint32_t at = 0; at < map->node_count; at++) {
         if (cluster_order_removes(facts->order, map->nodes[at].id) ||
@@ -111,6 +114,8 @@ enum torc_status order_plan_preview(const struct order_facts *facts, struct orde
 {
     enum cluster_order_kind kind = facts->order->kind;
     TORC_ASSERT(cluster_order_is_under_way(facts->order));
+    if (cluster_order_has_one_step(facts->order))
+        return order_plan_make(facts, plan);
     order_plan_clear(plan);
     if (facts->map->node_count + facts->newcomer_count > CLUSTER_MAP_NODES_MAX)
         return ORDER_REFUSE(plan, TORC_CONDITION,
@@ -127,7 +132,7 @@ enum torc_status order_plan_preview(const struct order_facts *facts, struct orde
     order_plan_nodes(facts, plan);
     if (!order_guard_count(&plan->later, plan->refusal))
         return advise(plan, facts->newcomer_count > 0 ? "Name more nodes" : "Name fewer nodes");
-    if (!order_guard_spread(facts->map, &plan->later, plan->refusal))
+    if (!facts->may_crowd && !order_guard_spread(facts->map, &plan->later, plan->refusal))
         return advise(plan,
                       kind == CLUSTER_ORDER_GROW
                           ? "Name other nodes; `torc-admin node add ADDRESS` accepts that risk"

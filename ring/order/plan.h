@@ -4,6 +4,7 @@
  *
  * No data is copied to a place that it then leaves. New shards begin on their final nodes. The replicas of a shard
  * move while the shard is small: before the vnodes if it grows, after them if it shrinks, and not at all if it goes.
+ * The plan of an order of one step has only the shards or the vnodes of that step.
  */
 #ifndef TORC_RING_ORDER_PLAN_H
 #define TORC_RING_ORDER_PLAN_H
@@ -26,8 +27,8 @@ struct order_holding { /* On one node. */
     uint64_t bytes;
 };
 
-struct order_vnodes {    /* The new targets are those of `later`. */
-    bool is_due;         /* False: the targets and the map's choice stay, and the rest is zero. */
+struct order_vnodes { /* The new targets are those of `later`. */
+    bool is_due; /* False: the targets and the map's choice stay, and all but `balance` is zero. */
     bool fills_shards;   /* A shard without vnodes gets some. */
     bool changes_choice; /* The map gets another measure, or other weights. */
     struct cluster_decision decision;
@@ -44,6 +45,9 @@ struct order_plan { /* About 600 KiB. Start with all zero. */
     struct order_holding now[CLUSTER_MAP_NODES_MAX], then[CLUSTER_MAP_NODES_MAX];
     uint32_t shards_now, shards_then;
     uint32_t added_count; /* The last groups of `later` are new. */
+    /* Only with the wish's `force`: they break the rule for hosts and zones; this node lacks the room for them. */
+    bool is_crowded;
+    uint32_t roomless;
     uint32_t removed[CLUSTER_GROUPS_MAX], removed_count;
     struct order_vnodes vnodes;
     uint32_t kept_vnodes; /* Only from order_rehearse: a cancel gives up their moves. */
@@ -55,7 +59,7 @@ struct order_plan { /* About 600 KiB. Start with all zero. */
 };
 
 /* Replaces the plan. After a failure, `refusal` says what is wrong and what helps.
- *   TORC_INVALID    the order's number of shards is wrong
+ *   TORC_INVALID    the order's number of shards, or its weights, are wrong
  *   TORC_CONDITION  the cluster lacks the nodes or the room, or has the loading mark */
 enum torc_status order_plan_make(const struct order_facts *facts,
                                  struct order_plan *plan) TORC_MUST_CHECK;

@@ -17,6 +17,8 @@ void order_plan_nodes(const struct order_facts *facts, struct order_plan *plan);
 /* plan_shards.c: adds shards to `later`, or lists those that go. */
 enum torc_status order_plan_shards(const struct order_facts *facts,
                                    struct order_plan *plan) TORC_MUST_CHECK;
+/* Whether an order of one step adds or removes this shard. */
+bool order_names_shard(const struct cluster_order *order, uint32_t shard);
 /* plan_vnodes.c: gives the vnodes of `later` their targets. */
 enum torc_status order_plan_vnodes(const struct order_facts *facts,
                                    struct order_plan *plan) TORC_MUST_CHECK;
@@ -30,7 +32,8 @@ enum torc_status order_plan_replicas(const struct order_facts *facts,
 struct cluster_facts order_plan_survey(const struct order_facts *facts, struct order_plan *plan);
 struct cluster_plan_options order_plan_options(enum cluster_measure by);
 bool order_plan_removes_shard(const struct order_plan *plan, uint32_t shard);
-/* Returns GROW if the order gives its nodes a share, be it by the cancel of a shrink. Otherwise SHRINK. */
+/* Returns GROW if the order gives its nodes a share, be it by the cancel of a shrink. Otherwise SHRINK, or for an order
+ * of one step OPERATOR or CANCEL. */
 enum cluster_cause order_cause(const struct cluster_order *order);
 /* Whether a node that is to get its share has no replica yet. */
 bool order_has_bare_node(const struct order_facts *facts);

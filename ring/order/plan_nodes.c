@@ -93,9 +93,12 @@ bool order_plan_removes_shard(const struct order_plan *plan, uint32_t shard)
 
 enum cluster_cause order_cause(const struct cluster_order *order)
 {
-    enum cluster_order_kind growing =
-        order->state == CLUSTER_ORDER_CANCELLING ? CLUSTER_ORDER_SHRINK : CLUSTER_ORDER_GROW;
-    return order->kind == growing ? CLUSTER_CAUSE_GROW : CLUSTER_CAUSE_SHRINK;
+    const bool is_cancelled = order->state == CLUSTER_ORDER_CANCELLING;
+    if (cluster_order_has_one_step(order))
+        return is_cancelled ? CLUSTER_CAUSE_CANCEL : CLUSTER_CAUSE_OPERATOR;
+    const enum cluster_order_kind growing =
+        is_cancelled ? CLUSTER_ORDER_SHRINK : CLUSTER_ORDER_GROW;
+    return cluster_order_direction(order) == growing ? CLUSTER_CAUSE_GROW : CLUSTER_CAUSE_SHRINK;
 }
 
 bool order_has_bare_node(const struct order_facts *facts)

@@ -10,6 +10,7 @@
 #include "ring/plan/nodes/disks.h"
 #include "ring/plan/nodes/shares.h"
 #include "ring/plan/vnodes/balancer_check.h"
+#include "ring/plan/vnodes/checker.h"
 #include "ring/plan/vnodes/planner.h"
 
 enum { STEPS_MAX = 4000000 }; /* Holds a node's loop up for some 20 ms. */
@@ -19,12 +20,14 @@ struct work {
     struct order_plan *plan;
     struct cluster_map *map; /* The plan's. */
     uint32_t vnode_count;
+    bool rebalances; /* The order is a rebalance. */
     bool has_empty_shard, empties_shard, changes_weight;
     /* These have the order of the map's groups. */
     struct ring_balance_shard shards[CLUSTER_GROUPS_MAX];
     bool is_target[CLUSTER_GROUPS_MAX];
     uint64_t before[CLUSTER_GROUPS_MAX], after[CLUSTER_GROUPS_MAX];
     uint64_t rooms[CLUSTER_MAP_NODES_MAX];
+    char flaw[ORDER_TEXT_SIZE];
 };
 
 static uint64_t amount_of(const struct work *work, enum cluster_measure by, uint32_t vnode)
@@ -48,9 +51,30 @@ static uint32_t mean_weight(const struct work *work)
     return count == 0 ? 1 : (uint32_t)((sum + count / 2) / count);
 }
 
+/* Gives the shards the weights of a rebalance. Somebody is emptying a shard if all its vnodes were ordered away. Unless
+ * the operator names that shard, it gets the weight 0, so that the plan sends nothing back. */
+static void take_weights(struct work *work)
+{
+    const struct cluster_shard_wish *wish = &work->facts->order->wish;
+    bool is_owner[CLUSTER_GROUPS_MAX] = {false};
+    for (uint32_t v = 0; v < work->vnode_count; v++)
+        is_owner[order_group_position(work->map, work->map->owners[v])] = true;
+    for (uint32_t g = 1; g < work->map->group_count; g++) {
+        struct cluster_map_group *group = &work->map->groups[g];
+        uint32_t weight = is_owner[g] && !work->is_target[g] ? 0 : cluster_map_weight(group);
+        for (uint32_t i = 0; i < wish->weight_count; i++)
+            weight = wish->weighted[i] == group->id ? wish->weights[i] : weight;
+        work->changes_weight |= weight != cluster_map_weight(group);
+        group->has_weight = true;
+        group->weight = weight;
+    }
+}
+
 static void read_shards(struct work *work)
 {
     order_mark_targets(work->map, work->is_target);
+    if (work->rebalances)
+        take_weights(work);
     uint32_t mean = mean_weight(work);
     for (uint32_t g = 1; g < work->map->group_count; g++) {
         struct cluster_map_group *group = &work->map->groups[g];
@@ -105,22 +129,28 @@ static const char *spread_by_number(struct work *work)
 {
     struct cluster_map *map = work->map;
     struct ring_group_weight groups[CLUSTER_GROUPS_MAX];
+    uint32_t existing[CLUSTER_GROUPS_MAX];
     struct ring_vnode_place *places =
         base_alloc(map->allocator, work->vnode_count * sizeof(*places));
-    size_t count = 0;
+    struct ring_plan_request request = {
+        .existing = existing, .groups = groups, .places = places, .vnode_count = work->vnode_count};
     for (uint32_t g = 1; g < map->group_count; g++) {
+        existing[request.existing_count++] = work->shards[g].id;
         if (work->shards[g].weight > 0)
-            groups[count++] =
+            groups[request.group_count++] =
                 (struct ring_group_weight){work->shards[g].id, work->shards[g].weight};
     }
     for (uint32_t v = 0; v < work->vnode_count; v++)
         places[v] = (struct ring_vnode_place){map->owners[v], map->targets[v]};
-    enum torc_status status =
-        ring_plan_rebalance(map->allocator, groups, count, places, work->vnode_count, map->targets);
+    struct ring_flaw flaw;
+    const char *text = NULL;
+    if (ring_plan_rebalance(map->allocator, groups, request.group_count, places, work->vnode_count,
+                            map->targets) != TORC_OK)
+        text = request.group_count == 0 ? no_weight : "the cluster has more shards than vnodes";
+    else if (!ring_plan_right(map->allocator, &request, map->targets, &flaw))
+        text = ring_format_flaw(&flaw, work->flaw, sizeof(work->flaw));
     base_free(map->allocator, places, work->vnode_count * sizeof(*places));
-    return status == TORC_OK ? NULL
-           : count == 0      ? no_weight
-                             : "the cluster has more shards than vnodes";
+    return text;
 }
 
 static const char *balance(struct work *work, enum cluster_measure by,
@@ -147,7 +177,7 @@ static const char *balance(struct work *work, enum cluster_measure by,
         return no_weight;
     if (result->stranded > 0)
         return "the other shards have too little room on their disks for the data of the shards "
-               "that go; `torc-admin node list` shows the free space";
+               "that are emptied; `torc-admin node list` shows the free space";
     return ring_balance_flaw(map->allocator, &request, map->targets, result);
 }
 
@@ -179,6 +209,38 @@ static bool starves_new_shard(const struct work *work)
     return false;
 }
 
+static uint64_t moving_bytes(const struct work *work, const struct ring_balance_vnode *vnodes)
+{
+    uint64_t bytes = 0;
+    for (uint32_t v = 0; v < work->vnode_count; v++)
+        bytes += work->map->targets[v] == vnodes[v].owner ? 0 : vnodes[v].bytes;
+    return bytes;
+}
+
+/* The balancer builds on the moves that are under way. If those were ordered for another measure or other weights,
+ * giving them up can be far cheaper. Takes that plan if it saves a quarter of the bytes. */
+static void try_fresh_plan(struct work *work, struct ring_balance_vnode *vnodes)
+{
+    struct cluster_map *map = work->map;
+    const struct ring_balance_result first = work->plan->vnodes.balance;
+    const uint64_t first_bytes = moving_bytes(work, vnodes);
+    const size_t size = work->vnode_count * sizeof(*map->targets);
+    bool any_moves = false;
+    for (uint32_t v = 0; v < work->vnode_count; v++) {
+        any_moves |= vnodes[v].target != vnodes[v].owner;
+        vnodes[v].target = vnodes[v].owner;
+    }
+    if (!any_moves || first.changes == 0)
+        return;
+    uint32_t *first_targets = memcpy(base_alloc(map->allocator, size), map->targets, size);
+    if (balance(work, work->facts->order->by, vnodes) != NULL ||
+        moving_bytes(work, vnodes) >= first_bytes / 4 * 3) {
+        memcpy(map->targets, first_targets, size);
+        work->plan->vnodes.balance = first;
+    }
+    base_free(map->allocator, first_targets, size);
+}
+
 static const char *spread_by_amount(struct work *work)
 {
     const struct cluster_map *map = work->map;
@@ -190,11 +252,13 @@ static const char *spread_by_amount(struct work *work)
                                                 .target = map->targets[v],
                                                 .bytes = amount_of(work, CLUSTER_BY_SIZE, v)};
     read_rooms(work);
-    /* By load alone, a new shard may get a few busy vnodes and hardly any data. */
-    if (by == CLUSTER_BY_LOAD && work->has_empty_shard &&
+    /* By load alone, a new shard may get a few busy vnodes and hardly any data. A rebalance promises the fewest moves. */
+    if (by == CLUSTER_BY_LOAD && work->has_empty_shard && !work->rebalances &&
         balance(work, CLUSTER_BY_SIZE, vnodes) == NULL)
         take_as_moved(work, vnodes);
     const char *flaw = balance(work, by, vnodes);
+    if (flaw == NULL && work->rebalances)
+        try_fresh_plan(work, vnodes);
     base_free(map->allocator, vnodes, work->vnode_count * sizeof(*vnodes));
     if (flaw == NULL && starves_new_shard(work))
         return "a disk of a new shard has no room for its data; `torc-admin node list` shows the "
@@ -249,6 +313,8 @@ static void sum_up(struct work *work)
 static bool changes_choice(const struct work *work)
 {
     const struct cluster_balancing *balancing = &work->map->balancing;
+    if (work->rebalances && !work->facts->order->wish.chooses)
+        return false;
     return !balancing->is_chosen || balancing->by != work->facts->order->by || work->changes_weight;
 }
 
@@ -256,6 +322,8 @@ static bool changes_choice(const struct work *work)
 static bool has_reason(const struct work *work)
 {
     const struct cluster_order *order = work->facts->order;
+    if (cluster_order_has_one_step(order))
+        return work->rebalances;
     if (work->empties_shard || work->map->next_group > order->first_new_shard)
         return work->empties_shard || work->has_empty_shard || order->has_set_targets;
     if (order->state == CLUSTER_ORDER_CANCELLING)
@@ -273,6 +341,7 @@ enum torc_status order_plan_vnodes(const struct order_facts *facts, struct order
     work->plan = plan;
     work->map = &plan->later;
     work->vnode_count = UINT32_C(1) << facts->map->vnode_bits;
+    work->rebalances = facts->order->kind == CLUSTER_ORDER_REBALANCE;
     read_shards(work);
     if (has_reason(work)) {
         flaw =
@@ -283,7 +352,11 @@ enum torc_status order_plan_vnodes(const struct order_facts *facts, struct order
         plan->vnodes.is_due = plan->vnodes.changes_choice || plan->vnodes.decision.count > 0;
     }
     if (!plan->vnodes.is_due)
-        plan->vnodes = (struct order_vnodes){.is_due = false};
+        plan->vnodes = (struct order_vnodes){.balance = plan->vnodes.balance};
+    const enum torc_status status =
+        flaw == NULL
+            ? TORC_OK
+            : ORDER_REFUSE(plan, flaw == no_weight ? TORC_INVALID : TORC_CONDITION, "%s", flaw);
     base_free(facts->map->allocator, work, sizeof(*work));
-    return flaw == NULL ? TORC_OK : ORDER_REFUSE(plan, TORC_CONDITION, "%s", flaw);
+    return status;
 }

@@ -51,14 +51,16 @@ static void list_replica(struct order_changes *changes, struct cluster_replaceme
 static void keep_vnodes(const struct order_facts *facts, struct order_changes *changes)
 {
     const struct cluster_map *map = facts->map;
-    if (!facts->order->has_set_targets || cluster_map_is_loading(map))
+    /* The cancel of a rebalance also gives up the moves that it has found under way. */
+    if ((!facts->order->has_set_targets && facts->order->kind != CLUSTER_ORDER_REBALANCE) ||
+        cluster_map_is_loading(map))
         return;
     for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++) {
         if (map->targets[v] != map->owners[v] &&
             !cluster_map_find_group(map, map->owners[v])->closing)
             list(changes, v, map->owners[v]);
     }
-    /* The cause CANCEL would keep automatic balancing waiting for a day. */
+    /* Only a rebalance gets the cause CANCEL, which keeps automatic balancing waiting for a day. */
     changes->decision = (struct cluster_decision){
         .cause = order_cause(facts->order), .by = facts->order->by, .count = changes->thing_count};
     changes->map_version = 0;
@@ -128,7 +130,8 @@ static enum torc_status remove_shards(const struct order_facts *facts,
     struct order_plan *plan = &changes->plan;
     bool is_target[CLUSTER_GROUPS_MAX] = {false};
     order_plan_nodes(facts, plan);
-    if (!order_guard_count(&plan->later, plan->refusal) ||
+    const bool has_one_step = cluster_order_has_one_step(facts->order);
+    if ((!has_one_step && !order_guard_count(&plan->later, plan->refusal)) ||
         order_plan_shards(facts, plan) != TORC_OK)
         return TORC_CONDITION;
     if (plan->removed_count > 0 && cluster_map_is_loading(facts->map))
@@ -143,7 +146,8 @@ static enum torc_status remove_shards(const struct order_facts *facts,
         list(changes, plan->removed[i], 0);
     }
     make_each(changes, TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP);
-    repeat_step(changes);
+    if (!has_one_step)
+        repeat_step(changes);
     return TORC_OK;
 }
 
@@ -264,6 +268,10 @@ static enum torc_status follow_plan(const struct order_facts *facts, struct orde
 
 static enum torc_status find_changes(const struct order_facts *facts, struct order_changes *changes)
 {
+    if (!cluster_order_is_exclusive(facts->order)) {
+        changes->first.next_step = CLUSTER_STEP_END; /* An order of one step has its result. */
+        return TORC_OK;
+    }
     switch (facts->order->step) {
     case CLUSTER_STEP_KEEP_VNODES:
         keep_vnodes(facts, changes);

@@ -17,6 +17,8 @@ static Torc__Wire__AddGroup *addition_of(struct order_changes *changes, uint32_t
     Torc__Wire__AddGroup *add = &changes->message.add;
     torc__wire__add_group__init(add);
     add->id = id;
+    if (group->consensus != changes->plan.later.groups[0].consensus)
+        add->consensus = group->consensus;
     add->nodes = changes->places;
     for (; add->n_nodes < group->replica_count; add->n_nodes++)
         add->nodes[add->n_nodes] = group->replicas[add->n_nodes].node;

@@ -31,6 +31,8 @@ bool order_step_removes(const struct cluster_order *order, uint32_t node)
 /* Automatic moves may wait for their daily window, and a replace has nothing to do with a rebalance. */
 static bool awaits_vnode(const struct look *look, size_t vnode)
 {
+    if (cluster_order_has_one_step(look->order))
+        return look->order->kind == CLUSTER_ORDER_REBALANCE;
     const struct cluster_decision *decision =
         cluster_balancing_find(&look->map->balancing, look->map->decided_by[vnode]);
     if (decision != NULL && decision->cause == CLUSTER_CAUSE_AUTOMATIC)
@@ -78,6 +80,8 @@ static void count_moves(struct look *look)
     }
     for (uint32_t g = 0; g < map->group_count; g++)
         count_replicas(look, g, gets_vnode[g]);
+    if (cluster_order_has_one_step(look->order))
+        look->verdict->bytes_left = look->verdict->vnode_bytes; /* It waits for no replica. */
 }
 
 /* ---- The reasons. Each function returns true if it has found one. ---- */
@@ -152,13 +156,22 @@ static bool vnodes_move(const struct look *look)
     return found(look, look->map->moves.paused ? ORDER_WAIT_PAUSED : ORDER_WAIT_VNODES, 0);
 }
 
+static bool awaits_shard(const struct look *look, uint32_t shard)
+{
+    return !cluster_order_has_one_step(look->order) || order_names_shard(look->order, shard);
+}
+
 static bool shard_begins(const struct look *look)
 {
     for (uint32_t g = 1; g < look->map->group_count; g++) {
         const struct cluster_map_group *group = &look->map->groups[g];
-        for (uint32_t i = 0; i < group->replica_count; i++) {
-            if (group->order == 0 && !group->closing && !group->replicas[i].used)
-                return found(look, ORDER_WAIT_NEW_SHARD, group->id);
+        for (uint32_t i = 0; i < group->replica_count && awaits_shard(look, group->id); i++) {
+            const uint32_t node = group->replicas[i].node;
+            if (group->order != 0 || group->closing || group->replicas[i].used)
+                continue;
+            return is_missed(look, cluster_spread_position(look->map, node))
+                       ? found(look, ORDER_WAIT_NODE, node)
+                       : found(look, ORDER_WAIT_NEW_SHARD, group->id);
         }
     }
     return false;
@@ -167,10 +180,21 @@ static bool shard_begins(const struct look *look)
 static bool shard_closes(const struct look *look)
 {
     for (uint32_t g = 1; g < look->map->group_count; g++) {
-        if (look->map->groups[g].closing)
-            return found(look, ORDER_WAIT_OLD_SHARD, look->map->groups[g].id);
+        const struct cluster_map_group *group = &look->map->groups[g];
+        if (group->closing && awaits_shard(look, group->id))
+            return found(look,
+                         cluster_repair_has_majority(look->map, look->liveness, group)
+                             ? ORDER_WAIT_OLD_SHARD
+                             : ORDER_WAIT_MAJORITY,
+                         group->id);
     }
     return false;
+}
+
+static bool lacks_report(const struct look *look)
+{
+    const uint32_t shard = look->facts->unreported_shard;
+    return shard != 0 && found(look, ORDER_WAIT_REPORT, shard);
 }
 
 /* Once the step has marked all its nodes as removed, repairs take the replicas that these still have. */
@@ -198,11 +222,26 @@ static bool node_leaves(const struct look *look)
                : found(look, ORDER_WAIT_SUCCESSOR, leaver);
 }
 
+/* Such an order moves no replica, so it needs neither all nodes nor the end of repairs. A shard without a majority
+ * holds up only a plan that needs its size or load. */
+static bool one_step_waits(const struct look *look)
+{
+    const enum cluster_step own = cluster_order_own_step(look->order);
+    const bool needs_figures = own == CLUSTER_STEP_VNODES && look->order->by != CLUSTER_BY_VNODES;
+    if (look->order->step == own)
+        return needs_figures && (lacks_majority(look) || lacks_report(look));
+    look->verdict->step = own;
+    return own == CLUSTER_STEP_ADD_SHARDS      ? shard_begins(look)
+           : own == CLUSTER_STEP_REMOVE_SHARDS ? shard_closes(look)
+                                               : own == CLUSTER_STEP_VNODES && vnodes_move(look);
+}
+
 static bool has_to_wait(const struct look *look)
 {
-    uint32_t unreported = look->facts->unreported_shard;
     if (look->facts->is_held || look->map->recovery.begun > look->map->recovery.ended)
         return found(look, ORDER_WAIT_RECOVERY, 0);
+    if (cluster_order_has_one_step(look->order))
+        return one_step_waits(look);
     switch (look->order->step) {
     case CLUSTER_STEP_KEEP_VNODES:
     case CLUSTER_STEP_KEEP_REPLICAS:
@@ -216,8 +255,7 @@ static bool has_to_wait(const struct look *look)
         return node_leaves(look);
     default:
         return lacks_majority(look) || replicas_move(look) || lacks_node(look) ||
-               shard_begins(look) ||
-               (unreported != 0 && found(look, ORDER_WAIT_REPORT, unreported));
+               shard_begins(look) || lacks_report(look);
     }
 }
 

@@ -1,5 +1,5 @@
 /*
- * ring/order/tolerance -- says how even a plan for an operator has to be. Orders share this with `rebalance`,
+ * ring/order/tolerance -- says how even a plan for an operator has to be. Orders share this with
  * `replica balance` and `leader balance`, so that these agree on when a cluster is balanced.
  */
 #ifndef TORC_RING_ORDER_TOLERANCE_H

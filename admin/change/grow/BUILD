@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# The commands `grow`, `shrink` and `replace`.
+# The commands that give the cluster an order, and the engine behind them.
 cc_library(
     name = "grow",
     srcs = glob(["*.c"]),
@@ -20,6 +20,7 @@ cc_library(
         "//admin/inspect/status",
         "//lib/base",
         "//lib/base:jansson",
+        "//lib/base:system",
         "//lib/net:address",
         "//ring",
         "//ring/cluster",

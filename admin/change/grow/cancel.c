@@ -1,23 +1,42 @@
 /*
  * The option --cancel: takes the cluster's order back, or with --force ends it as it stands.
  */
+#include <string.h>
+
 #include "admin/change/grow/run.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
+#include "admin/client/map.h"
 #include "admin/client/names.h"
 #include "admin/inspect/status/order.h"
 #include "ring/cluster/order_change.h"
 
+static bool is_own(const struct admin_resize *run, const struct cluster_order *order)
+{
+    return strcmp(cluster_order_name(order), run->way->name) == 0;
+}
+
+static const char *way_back(const struct cluster_order *order)
+{
+    switch (cluster_order_direction(order)) {
+    case CLUSTER_ORDER_GROW:
+        return "`torc-admin shrink MACHINE` takes a machine out again";
+    case CLUSTER_ORDER_ADD_SHARDS:
+        return "`torc-admin shard remove ID` removes a shard again";
+    case CLUSTER_ORDER_REMOVE_SHARD:
+        return "`torc-admin shard add` adds another shard";
+    default:
+        return "To get a machine back, stop its nodes, delete their data directories, set the "
+               "machine up again, and run `torc-admin grow MACHINE`";
+    }
+}
+
 static int report_no_order(struct admin_resize *run)
 {
-    const struct cluster_order *last = &run->command.view.map.order;
-    if (last->state == CLUSTER_ORDER_DONE && last->kind == run->leavers.kind)
-        return admin_fail(
-            "the last %s is done, so it is too late for a cancel. %s", admin_resize_name(run),
-            last->kind == CLUSTER_ORDER_GROW
-                ? "`torc-admin shrink MACHINE` takes a machine out again"
-                : "To get a machine back, stop its nodes, delete their data directories, set the "
-                  "machine up again, and run `torc-admin grow MACHINE`");
+    const struct cluster_order *last = &run->order;
+    if (last->state == CLUSTER_ORDER_DONE && is_own(run, last))
+        return admin_fail("the last %s is done, so it is too late for a cancel. %s", run->way->name,
+                          way_back(last));
     fputs("No order is under way, so there is nothing to cancel.\n", admin_out());
     run->is_done = true;
     return 0;
@@ -27,8 +46,9 @@ static int report_no_order(struct admin_resize *run)
 static int check_meaning(const struct admin_resize *run, const char *title)
 {
     const struct cluster_map *map = &run->command.view.map;
-    bool is_meant = map->order.kind == run->leavers.kind;
-    for (size_t i = 0; i < run->command.argument_count && is_meant; i++) {
+    const uint32_t shard = run->asked.wish.removed;
+    bool is_meant = is_own(run, &run->order) && (shard == 0 || shard == run->order.wish.removed);
+    for (size_t i = 0; i < run->command.argument_count && is_meant && shard == 0; i++) {
         bool named[CLUSTER_MAP_NODES_MAX] = {false};
         if (admin_names_former_node(map, run->command.arguments[i]))
             continue;
@@ -42,7 +62,7 @@ static int check_meaning(const struct admin_resize *run, const char *title)
     return is_meant ? 0
                     : admin_fail("the order that is under way is \"%s\", so nothing was changed; "
                                  "`torc-admin %s --cancel` takes that order back",
-                                 title, cluster_order_kind_name(map->order.kind));
+                                 title, cluster_order_name(&run->order));
 }
 
 static int describe_cancel(struct admin_resize *run, const char *title)
@@ -51,7 +71,14 @@ static int describe_cancel(struct admin_resize *run, const char *title)
     const char *text;
     if (cluster_order_cancel(&run->order, &text) != TORC_OK)
         return admin_fail("%s", text);
+    if (run->order.kind == CLUSTER_ORDER_REBALANCE) {
+        fprintf(out, "%s vnodes are to move, and will stay where they are now.\n",
+                admin_count(admin_map_moves_left(&run->command.view.map)).text);
+        return 0;
+    }
     fprintf(out, "The cluster takes the whole order \"%s\" back.\n", title);
+    if (cluster_order_has_one_step(&run->order))
+        return 0;
     if (cluster_order_has_role(&run->order, CLUSTER_ROLE_JOINS))
         fputs("The new nodes leave the cluster, and need empty data directories to join again.\n",
               out);
@@ -69,25 +96,34 @@ int admin_resize_cancel(struct admin_resize *run)
 {
     const struct admin_view *view = &run->command.view;
     run->order = view->map.order;
+    if (run->asked.kind == CLUSTER_ORDER_REBALANCE && !cluster_order_is_exclusive(&run->order)) {
+        admin_resize_adopt_moves(run);
+        if (run->is_local && (run->force || admin_map_moves_left(&view->map) == 0))
+            run->order = (struct cluster_order){0};
+    }
     if (!cluster_order_is_under_way(&run->order))
         return report_no_order(run);
     const bool is_repeated = run->order.state == CLUSTER_ORDER_CANCELLING && !run->force;
-    struct admin_text title = admin_status_order_title(view->status.map, &run->order);
+    struct admin_text title = admin_status_order_title(&view->map, &run->order);
     int code = check_meaning(run, title.text);
     if (code != 0)
         return code;
     Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
     if (run->force) {
-        admin_harm(ADMIN_ENDS_PROTECTION,
-                   "The order \"%s\" ends as it stands. Moves that are under way continue, and "
-                   "nothing is taken back.",
-                   title.text);
+        const struct admin_text effect =
+            admin_text("The order \"%s\" ends as it stands. Moves that are under way continue, and "
+                       "nothing is taken back.",
+                       title.text);
+        if (cluster_order_has_one_step(&run->order)) /* It cannot end halfway. */
+            fprintf(admin_out(), "%s\n", effect.text);
+        else
+            admin_harm(ADMIN_ENDS_PROTECTION, "%s", effect.text);
         change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_STOP;
         change.stop = run->order.number;
         run->order.state = CLUSTER_ORDER_STOPPED;
     } else {
         code = describe_cancel(run, title.text);
-        if (code == 0 && !is_repeated)
+        if (code == 0 && !is_repeated && !cluster_order_has_one_step(&run->order))
             admin_harm_of_moves();
         change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_CANCEL;
         change.cancel = run->order.number;
@@ -96,7 +132,8 @@ int admin_resize_cancel(struct admin_resize *run)
         return code;
     if (!admin_agree("Continue?"))
         return 1;
-    if (admin_resize_send(run, &change) != 0 || admin_resize_set_throttle(run) != 0)
-        return 1;
-    return admin_resize_follow(run);
+    code = admin_resize_send(run, &change);
+    if (code == 0)
+        code = admin_resize_set_throttle(run);
+    return code != 0 ? code : admin_resize_follow(run);
 }

@@ -11,14 +11,18 @@
 #include "admin/cli/interrupt.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
+#include "admin/client/map.h"
 #include "admin/inspect/status/order.h"
 #include "admin/inspect/status/progress.h"
+#include "ring/cluster/order_change.h"
+#include "ring/order/step.h"
 
 enum {
     LOOK_INTERVAL_MS = 200,
+    STEP_INTERVAL_MS = 50, /* The leader takes a step as soon as the nodes have reported. */
     LINE_INTERVAL_MS = 5000,
     BLOCKER_AGE_MS = 3000, /* Elections and restarts block for less, and need no operator. */
-    STALL_MS = 20000,
+    STALL_MS = 10000,
     LINE_COLUMNS = 79, /* A line that wraps cannot be redrawn. */
 };
 
@@ -26,9 +30,10 @@ struct follower {
     struct admin_order_progress progress;
     char said[ADMIN_ORDER_LINE_SIZE], said_step[ADMIN_ORDER_WORD_SIZE];
     uint64_t line_ms;
-    uint64_t free_ms;                 /* When last the order was not blocked. */
-    uint64_t bytes_left, advanced_ms; /* The former has not changed since the latter. */
-    bool is_drawn;                    /* The terminal's current line has the progress. */
+    uint64_t free_ms; /* When last the order was not blocked. */
+    uint64_t vnodes_left, sent_bytes,
+        advanced_ms; /* The first two have not changed since the last. */
+    bool is_drawn;   /* The terminal's current line has the progress. */
 };
 
 /* ---- Looking ---- */
@@ -45,12 +50,48 @@ static enum cluster_order_state outcome_by_nodes(const struct cluster_order *ord
     return order->state == CLUSTER_ORDER_RUNNING ? CLUSTER_ORDER_DONE : CLUSTER_ORDER_CANCELLED;
 }
 
+static void make_local(struct admin_resize *run)
+{
+    run->is_local = true;
+    run->order.step = cluster_order_own_step(&run->order) + 1;
+    if (run->usage.vnode_count == 0)
+        admin_resize_estimate(run);
+}
+
+void admin_resize_adopt_moves(struct admin_resize *run)
+{
+    const struct cluster_map *map = &run->command.view.map;
+    run->order = map->order;
+    if (cluster_order_is_under_way(&run->order) && run->order.kind == CLUSTER_ORDER_REBALANCE)
+        return;
+    run->order = (struct cluster_order){
+        .kind = CLUSTER_ORDER_REBALANCE, .by = map->balancing.by, .state = CLUSTER_ORDER_RUNNING};
+    make_local(run);
+}
+
+/* Only an order with dead nodes takes the place of one that has not taken its step. */
+static void take_stored_step(struct admin_resize *run)
+{
+    const struct cluster_order *stored = &run->command.view.map.order;
+    if (stored->kind == run->order.kind && stored->wish.command == run->order.wish.command)
+        run->order = *stored;
+    else if (cluster_order_is_exclusive(&run->order) &&
+             cluster_order_has_role(stored, CLUSTER_ROLE_DEAD))
+        run->order.state = CLUSTER_ORDER_STOPPED;
+    else if (cluster_order_is_under_way(&run->order) && run->command.view.status.map != NULL)
+        make_local(run);
+}
+
 static void take_stored(struct admin_resize *run)
 {
     const struct cluster_map *map = &run->command.view.map;
     if (map->order.revision <
         run->order.revision) /* The nodes that answer lack this command's change. */
         return;
+    if (cluster_order_has_one_step(&run->order)) {
+        take_stored_step(run);
+        return;
+    }
     /* An order that was meant to extend another gets the next number if that one has just ended. */
     const uint32_t newest = run->order.nodes[run->order.node_count - 1];
     if (map->order.number == run->order.number ||
@@ -61,21 +102,103 @@ static void take_stored(struct admin_resize *run)
         run->order.state = outcome_by_nodes(&run->order, map);
 }
 
-static void look(struct admin_resize *run, struct follower *follower)
+/* Sends a change without the order's step, which the map would refuse. If an answer is lost, the next try finds a new
+ * shard in the map, which then tells whose shard that is. */
+static int send_bare(struct admin_resize *run, Torc__Wire__Place place)
+{
+    const bool adds = place.change_case == TORC__WIRE__PLACE__CHANGE_ADD_GROUP;
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    place.order_step = NULL;
+    if (adds)
+        place.add_group->command = run->order.wish.command;
+    if (place.change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER ||
+        admin_order_try_place(&run->command, &place, text) == TORC_OK)
+        return 0;
+    const struct cluster_map_group *added =
+        adds ? cluster_map_find_group(&run->command.view.map, place.add_group->id) : NULL;
+    if (added == NULL)
+        return admin_fail("%s", text);
+    return added->added_by == run->order.wish.command
+               ? 0
+               : admin_fail("another command has added shard %u meanwhile; `torc-admin shard list` "
+                            "shows what is there",
+                            added->id);
+}
+
+static int make_changes(struct admin_resize *run, struct order_changes *changes)
+{
+    for (const Torc__Wire__Place *place; (place = order_changes_next(changes, &run->order)) != NULL;
+         cluster_order_advance(&run->order, place)) {
+        if (send_bare(run, *place) != 0)
+            return 1;
+    }
+    return 0;
+}
+
+/* Does for a local order what the leader of shard 0 does for a stored one. Without that leader, the nodes that answer
+ * may lack the last change. */
+static int take_local_steps(struct admin_resize *run, struct admin_order_progress *progress)
 {
     const struct admin_view *view = &run->command.view;
-    struct admin_order_progress *progress = &follower->progress;
-    take_stored(run);
-    admin_status_order_progress(&view->status, &run->order, progress);
-    if (progress->wait != ORDER_WAIT_REPLICAS)
-        return;
-    /* The leader of shard 0 sees neither the links between other nodes nor why a copy waits. */
+    int code = 0;
+    while (code == 0 && cluster_order_is_under_way(&run->order) &&
+           admin_view_leader(view, &view->map.groups[0]) != NULL) {
+        struct order_verdict verdict;
+        struct order_changes *changes = order_step(admin_resize_facts(run), &verdict);
+        if (changes == NULL) {
+            admin_status_order_verdict(&view->status, &verdict, progress);
+            break;
+        }
+        code = make_changes(run, changes);
+        order_changes_free(changes);
+    }
+    return code;
+}
+
+/* The leader of shard 0 sees neither the links between other nodes nor why a copy waits. */
+static void look_at_replicas(const struct admin_view *view, struct admin_order_progress *progress)
+{
     const struct admin_goal goal = {.all_groups = true};
     struct admin_goal_rest rest;
     admin_goal_rest(view, &goal, &rest);
     progress->is_blocked = rest.groups > 0 && rest.blocked == rest.groups;
     if (progress->is_blocked)
         ADMIN_STORE(progress->text, "%s", rest.text);
+}
+
+static void look_at_vnodes(const struct admin_status *status, struct follower *follower)
+{
+    struct admin_moves moves;
+    admin_moves_read(status, &moves);
+    if (moves.left != follower->vnodes_left || moves.sent_bytes != follower->sent_bytes)
+        follower->advanced_ms = admin_now_ms();
+    follower->vnodes_left = moves.left;
+    follower->sent_bytes = moves.sent_bytes;
+    /* The leader suggests resuming the moves, which would delete old copies that may still be needed. */
+    if (follower->progress.wait == ORDER_WAIT_PAUSED && moves.differing > 0)
+        ADMIN_STORE(follower->progress.text,
+                    "moves are paused: what arrived of a vnode is not what left; `torc-admin move "
+                    "compare` shows the keys, and `torc-admin status` says what to do");
+    admin_moves_free(&moves);
+}
+
+static int look(struct admin_resize *run, struct follower *follower)
+{
+    const struct admin_view *view = &run->command.view;
+    struct admin_order_progress *progress = &follower->progress;
+    if (!run->is_local)
+        take_stored(run);
+    admin_status_order_progress(&view->status, &run->order, progress);
+    if (run->is_local && take_local_steps(run, progress) != 0)
+        return 1;
+    if (progress->wait == ORDER_WAIT_REPLICAS)
+        look_at_replicas(view, progress);
+    if (progress->wait != ORDER_WAIT_VNODES &&
+        (progress->wait != ORDER_WAIT_ROOM || follower->vnodes_left == 0))
+        follower->advanced_ms = admin_now_ms();
+    if (view->status.map != NULL)
+        look_at_vnodes(&view->status, follower);
+    return 0;
 }
 
 /* ---- Showing ---- */
@@ -94,7 +217,7 @@ static void explain_stall(const struct admin_status *status, FILE *out)
     admin_moves_read(status, &moves);
     admin_moves_explain(status, &moves, &reasons);
     admin_moves_free(&moves);
-    fprintf(out, "no vnode has arrived for %d s:\n", STALL_MS / 1000);
+    fprintf(out, "nothing has moved for %d s:\n", STALL_MS / 1000);
     for (size_t i = 0; i < reasons.count; i++)
         admin_print(out, "  %s\n", reasons.items[i]);
 }
@@ -105,10 +228,7 @@ static void show(const struct admin_resize *run, struct follower *follower, uint
     const struct admin_status *status = &run->command.view.status;
     FILE *out = admin_out();
     clear_line(follower, out);
-    if (progress->bytes_left != follower->bytes_left || progress->wait != ORDER_WAIT_VNODES) {
-        follower->bytes_left = progress->bytes_left;
-        follower->advanced_ms = now_ms;
-    } else if (now_ms - follower->advanced_ms >= STALL_MS && status->map != NULL) {
+    if (now_ms - follower->advanced_ms >= STALL_MS && status->map != NULL) {
         explain_stall(status, out);
         follower->advanced_ms = now_ms;
     }
@@ -137,13 +257,14 @@ static void show(const struct admin_resize *run, struct follower *follower, uint
 static int leave_running(const struct admin_resize *run,
                          const struct admin_order_progress *progress)
 {
-    struct admin_text text = {""};
-    if (admin_is_interrupted())
-        admin_text_add(&text, "interrupted");
-    else
-        admin_text_add(&text, "blocked: %s", progress->text);
+    struct admin_text text = admin_text("%s", admin_is_interrupted() ? "interrupted" : "");
+    if (progress->is_blocked)
+        admin_text_add(&text, "%sblocked: %s", admin_is_interrupted() ? " while " : "",
+                       progress->text);
+    else if (!admin_is_interrupted())
+        admin_text_add(&text, "still waiting: %s", progress->text);
     admin_fail("%s. The cluster continues %s: %s", text.text,
-               admin_is_interrupted() ? "without this command" : "as soon as it can",
+               progress->is_blocked ? "as soon as it can" : "without this command",
                admin_status_order_hint(&run->order).text);
     return ADMIN_EXIT_BLOCKED;
 }
@@ -157,15 +278,19 @@ static int report_end(struct admin_resize *run, uint64_t elapsed_ms)
     const struct cluster_order *order = &run->order;
     FILE *out = admin_out();
     if (order->state == CLUSTER_ORDER_STOPPED && !run->force)
-        return admin_fail("an operator or a recovery has ended the order halfway. " STOPPED_ADVICE);
+        return admin_fail(
+            "an operator, a repair or a recovery has ended the order halfway. " STOPPED_ADVICE);
     run->is_done = true;
     if (run->force) {
         admin_print(out, "The order has ended. " STOPPED_ADVICE ".\n");
         return 0;
     }
-    fprintf(out, "%s in %s. The leaders even out within a minute or two.\n",
-            order->state == CLUSTER_ORDER_DONE ? "Done" : "Taken back",
-            admin_duration(elapsed_ms).text);
+    fprintf(out, "%s in %s.%s\n", order->state == CLUSTER_ORDER_DONE ? "Done" : "Taken back",
+            admin_duration(elapsed_ms).text,
+            cluster_order_has_one_step(order) ? ""
+                                              : " The leaders even out within a minute or two.");
+    if (cluster_order_has_one_step(order))
+        return 0;
     admin_resize_forget_routers(run); /* A machine may have died just before the order. */
     bool has_removed = false;
     for (uint32_t i = 0; i < order->node_count; i++)
@@ -183,41 +308,107 @@ static bool is_reversed(const struct cluster_order *order)
     return order->state == CLUSTER_ORDER_CANCELLING || order->state == CLUSTER_ORDER_CANCELLED;
 }
 
-int admin_resize_follow(struct admin_resize *run)
+/* ---- Waiting ---- */
+
+static bool is_out_of_patience(const struct admin_resize *run, const struct follower *follower,
+                               uint64_t now_ms)
+{
+    const struct cluster_order *order = &run->order;
+    /* A shard begins or closes within seconds, so any wait counts. */
+    if (order->kind == CLUSTER_ORDER_ADD_SHARDS || order->kind == CLUSTER_ORDER_REMOVE_SHARD)
+        return now_ms - run->command.began_ms >= run->command.patience_ms;
+    /* An operator who pauses the moves does not mean to end the commands that wait for them. The vnodes of a rebalance
+     * outlast any fault. */
+    const bool is_patient =
+        follower->progress.wait == ORDER_WAIT_PAUSED ||
+        (order->kind == CLUSTER_ORDER_REBALANCE && !cluster_order_is_exclusive(order));
+    return (!is_patient || run->has_timeout) &&
+           now_ms - follower->free_ms >= run->command.patience_ms;
+}
+
+/* Whether a command for one new node has done its part, and the order only waits for another node that is down. That
+ * node may be the next one that the operator replaces. */
+static bool waits_for_other_node(const struct admin_resize *run,
+                                 const struct admin_order_progress *progress)
+{
+    const struct admin_view *view = &run->command.view;
+    struct admin_goal_rest rest;
+    if (!run->way->is_single || run->watch || run->cancel || progress->wait != ORDER_WAIT_NODE ||
+        run->order.step <= CLUSTER_STEP_NODES ||
+        cluster_order_role(&run->order, progress->subject) != CLUSTER_ROLE_NONE ||
+        admin_view_node(view, progress->subject) != NULL)
+        return false;
+    for (uint32_t i = 0; i < run->order.node_count; i++) {
+        const uint32_t node = run->order.nodes[i];
+        if (cluster_order_removes(&run->order, node) &&
+            cluster_map_find_node(&view->map, node) != NULL)
+            return false;
+    }
+    admin_goal_rest(view, &(struct admin_goal){.all_groups = true}, &rest);
+    return rest.groups == 0;
+}
+
+/* Returns 0 when the order has ended, or with `until_step` when it has taken its one step. */
+static int watch(struct admin_resize *run, bool until_step)
 {
     FILE *out = admin_out();
-    const uint64_t began_ms = admin_now_ms();
     const bool was_reversed = is_reversed(&run->order);
-    if (!cluster_order_is_under_way(&run->order))
-        return report_end(run, 0 /* elapsed_ms */);
-    admin_print(out, "The cluster does the work, also without this command: %s.\n",
-                admin_status_order_hint(&run->order).text);
-    admin_resize_forget_routers(run);
-    if (run->command.detach)
-        return 0;
-    /* From now on a new node counts as reachable only while it answers with the map. */
-    admin_discovery_free(&run->joiners.discovery);
-    struct follower follower = {.free_ms = began_ms, .advanced_ms = began_ms};
+    struct follower follower = {.free_ms = admin_now_ms(), .advanced_ms = admin_now_ms()};
+    bool waits = true, has_its_part = false;
+    int code;
     if (!admin_is_interrupted())
         admin_interrupt_catch(ADMIN_INTERRUPT_HANGUP | ADMIN_INTERRUPT_ONCE);
-    for (look(run, &follower);
-         cluster_order_is_under_way(&run->order) && is_reversed(&run->order) == was_reversed;
-         look(run, &follower)) {
+    while ((code = look(run, &follower)) == 0) {
         const uint64_t now_ms = admin_now_ms();
+        waits = until_step ? cluster_order_is_exclusive(&run->order)
+                           : cluster_order_is_under_way(&run->order);
+        if (!waits || is_reversed(&run->order) != was_reversed)
+            break;
         follower.free_ms = follower.progress.is_blocked ? follower.free_ms : now_ms;
         show(run, &follower, now_ms);
-        /* An operator who pauses the moves does not mean to end the commands that wait for them. */
-        bool may_time_out = follower.progress.wait != ORDER_WAIT_PAUSED || run->has_timeout;
-        if ((may_time_out && now_ms - follower.free_ms >= run->command.patience_ms) ||
-            !admin_wait_delay(LOOK_INTERVAL_MS))
+        has_its_part = now_ms - follower.free_ms >= BLOCKER_AGE_MS &&
+                       waits_for_other_node(run, &follower.progress);
+        if (has_its_part || is_out_of_patience(run, &follower, now_ms) ||
+            !admin_wait_delay(until_step ? STEP_INTERVAL_MS : LOOK_INTERVAL_MS))
             break;
         admin_view_refresh(&run->command.view);
     }
     clear_line(&follower, out);
     fflush(out);
+    if (code != 0)
+        return code;
     if (is_reversed(&run->order) && !was_reversed)
         return admin_fail("somebody has cancelled the order, and the cluster takes it back; "
                           "`torc-admin status` shows how far that is");
-    return cluster_order_is_under_way(&run->order) ? leave_running(run, &follower.progress)
-                                                   : report_end(run, admin_now_ms() - began_ms);
+    if (has_its_part)
+        admin_print(out,
+                    "The new node is in the cluster. It gets the rest of its share when node "
+                    "%u is back or replaced.\n",
+                    follower.progress.subject);
+    return waits && !has_its_part ? leave_running(run, &follower.progress) : 0;
+}
+
+int admin_resize_await_step(struct admin_resize *run)
+{
+    return watch(run, true /* until_step */);
+}
+
+int admin_resize_follow(struct admin_resize *run)
+{
+    const uint64_t began_ms = run->command.began_ms;
+    if (cluster_order_is_under_way(&run->order)) {
+        if (!run->is_local || (run->order.kind == CLUSTER_ORDER_REBALANCE &&
+                               admin_map_moves_left(&run->command.view.map) > 0))
+            admin_print(admin_out(), "The cluster does the work, also without this command: %s.\n",
+                        admin_status_order_hint(&run->order).text);
+        admin_resize_forget_routers(run);
+        if (run->command.detach)
+            return 0;
+        /* From now on a new node counts as reachable only while it answers with the map. */
+        admin_discovery_free(&run->joiners.discovery);
+        const int code = watch(run, false /* until_step */);
+        if (code != 0 || cluster_order_is_under_way(&run->order))
+            return code;
+    }
+    return report_end(run, admin_now_ms() - began_ms);
 }

@@ -3,11 +3,13 @@
  */
 #include "admin/change/grow/run.h"
 #include "admin/change/nodes/guard.h"
+#include "admin/change/nodes/rule.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/interrupt.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/names.h"
+#include "lib/base/entropy.h"
 #include "ring/cluster/order_change.h"
 #include "ring/cluster/order_codec.h"
 #include "ring/cluster/settings.h"
@@ -18,14 +20,14 @@ enum { LOOK_INTERVAL_MS = 200 };
 
 static bool has_dead(const struct admin_resize *run)
 {
-    return cluster_order_has_role(&run->leavers, CLUSTER_ROLE_DEAD);
+    return cluster_order_has_role(&run->asked, CLUSTER_ROLE_DEAD);
 }
 
 /* Sets run->order to what the map would make of the command line. */
 static int try_order(struct admin_resize *run, struct cluster_order *ret_wish)
 {
     const struct cluster_map *map = &run->command.view.map;
-    const struct cluster_order *leavers = &run->leavers;
+    const struct cluster_order *leavers = &run->asked;
     bool fits = true;
     *ret_wish = *leavers;
     ret_wish->node_count = 0;
@@ -43,7 +45,7 @@ static int try_order(struct admin_resize *run, struct cluster_order *ret_wish)
     if (!fits)
         return admin_fail("an order names at most %d nodes", CLUSTER_ORDER_NODES_MAX);
     const char *text;
-    run->order = map->order;
+    run->order = run->is_local ? (struct cluster_order){0} : map->order;
     return cluster_order_give(&run->order, map, ret_wish, &text) == TORC_OK
                ? 0
                : admin_fail("%s", text);
@@ -52,6 +54,16 @@ static int try_order(struct admin_resize *run, struct cluster_order *ret_wish)
 static bool is_given(const struct admin_resize *run)
 {
     return run->order.revision == run->command.view.map.order.revision;
+}
+
+static int send_wish(struct admin_resize *run, const struct cluster_order *wish)
+{
+    Torc__Wire__ShardWish part;
+    Torc__Wire__Order message = cluster_order_message(wish, &part);
+    Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
+    change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE;
+    change.give = &message;
+    return admin_resize_send(run, &change);
 }
 
 /* ---- The plan ---- */
@@ -93,8 +105,13 @@ static int refuse_plan(const struct admin_resize *run)
         run->plan.refusal, run->command.arguments[0]);
 }
 
-/* A command that has ended has nothing to do, also while a node is down. One dead machine must not keep the operator
- * from replacing another. Any other plan needs all nodes. */
+/* One dead machine must not keep the operator from replacing another, or from adding a node that repairs need. */
+static bool is_repair(const struct admin_resize *run)
+{
+    return has_dead(run) || (run->way->is_single && run->joiners.discovery.count > 0);
+}
+
+/* A command that has ended has nothing to do, also while a node is down. Any other plan but a repair needs all nodes. */
 static int make_plan(struct admin_resize *run, struct cluster_order *ret_wish)
 {
     struct admin_wait wait = admin_wait_for(run->command.patience_ms, LOOK_INTERVAL_MS);
@@ -104,7 +121,7 @@ static int make_plan(struct admin_resize *run, struct cluster_order *ret_wish)
             return code;
         const enum torc_status status = order_plan_preview(admin_resize_facts(run), &run->plan);
         const uint32_t silent = silent_node(run);
-        if (status == TORC_OK && (silent == 0 || run->plan.is_needless || has_dead(run)))
+        if (status == TORC_OK && (silent == 0 || run->plan.is_needless || is_repair(run)))
             return 0;
         if (status == TORC_INVALID)
             return admin_refuse("%s", run->plan.refusal);
@@ -123,7 +140,7 @@ static int make_plan(struct admin_resize *run, struct cluster_order *ret_wish)
 static int do_nothing(struct admin_resize *run)
 {
     fprintf(admin_out(), "Nothing is left to do: the %s.\n",
-            run->leavers.kind == CLUSTER_ORDER_SHRINK
+            run->joiners.discovery.count == 0
                 ? "nodes have left the cluster"
                 : "new nodes are in the cluster, and have got their share");
     run->is_done = true;
@@ -135,7 +152,7 @@ static int join_order(struct admin_resize *run)
     FILE *out = admin_out();
     run->order = run->command.view.map.order;
     fputs("The cluster has this order already.\n", out);
-    if (run->has_by && run->leavers.by != run->order.by)
+    if (run->by != NULL && run->asked.by != run->order.by)
         fputs("WARNING: the order keeps its measure, so --by has no effect.\n", out);
     if (run->plan_json == NULL && (admin_is_dry_run || admin_is_json)) {
         admin_resize_estimate(run);
@@ -168,11 +185,7 @@ static int give_order(struct admin_resize *run)
         return join_order(run);
     if (run->plan.is_needless && !has_dead(run))
         return do_nothing(run);
-    Torc__Wire__Order message = cluster_order_message(&wish);
-    Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
-    change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE;
-    change.give = &message;
-    return admin_resize_send(run, &change) != 0 ? 1 : admin_resize_follow(run);
+    return send_wish(run, &wish) != 0 ? 1 : admin_resize_follow(run);
 }
 
 static int propose(struct admin_resize *run)
@@ -181,19 +194,20 @@ static int propose(struct admin_resize *run)
     FILE *out = admin_out();
     admin_resize_show(run);
     /* Without new shards and vnodes, only a repair makes sense. */
-    if (cluster_map_is_loading(map) && run->leavers.kind != CLUSTER_ORDER_REPLACE && !has_dead(run))
+    if (cluster_map_is_loading(map) && run->asked.kind != CLUSTER_ORDER_REPLACE && !has_dead(run))
         return admin_fail("%s", cluster_loading_text(map));
     if (map->moves.paused && run->vnodes.moves > 0 && !has_dead(run))
         return admin_fail("moves of vnodes are paused, so nothing was changed; `torc-admin "
                           "rebalance --resume` lets them continue");
     if (silent_node(run) != 0)
-        fprintf(out,
-                "WARNING: node %u does not answer either, and the order will wait for that node.\n",
-                silent_node(run));
-    if (cluster_order_is_under_way(&map->order))
+        fprintf(out, "WARNING: node %u does not answer%s, and the order will wait for that node.\n",
+                silent_node(run), has_dead(run) ? " either" : "");
+    if (run->order.number == map->order.number)
         fprintf(out, "This becomes part of the %s that is under way.\n",
-                cluster_order_kind_name(map->order.kind));
-    if (run->leavers.kind != CLUSTER_ORDER_GROW)
+                cluster_order_name(&map->order));
+    if (run->way->is_single)
+        admin_rule_warn(map, &run->plan.later);
+    if (!run->way->adds)
         admin_harm(ADMIN_ENDS_PROTECTION, ADMIN_LEAVER_HARM);
     admin_harm_of_moves();
     if (admin_is_dry_run)
@@ -201,19 +215,16 @@ static int propose(struct admin_resize *run)
     return admin_agree("Continue?") ? give_order(run) : 1;
 }
 
-int admin_resize_give(struct admin_resize *run)
+int admin_resize_give_found(struct admin_resize *run)
 {
     const struct admin_view *view = &run->command.view;
     struct cluster_order wish;
-    int code = admin_resize_find_machines(run);
-    if (code == 0 && view->status.map == NULL)
-        code = admin_order_refresh(&run->command);
-    if (code != 0)
-        return code;
-    if (run->leavers.node_count + run->joiners.discovery.count == 0)
+    if (view->status.map == NULL && admin_order_refresh(&run->command) != 0)
+        return 1;
+    if (run->asked.node_count + run->joiners.discovery.count == 0)
         return admin_resize_has_outlived_dead(run) ? join_order(run) : do_nothing(run);
     admin_resize_note_dead(run);
-    code = try_order(run, &wish);
+    int code = try_order(run, &wish);
     if (code == 0 && has_dead(run))
         code = admin_guard_majority(view);
     if (code == 0 && !is_given(run))
@@ -225,4 +236,38 @@ int admin_resize_give(struct admin_resize *run)
     if (is_given(run))
         return join_order(run);
     return run->plan.is_needless ? do_nothing(run) : propose(run);
+}
+
+int admin_resize_give(struct admin_resize *run)
+{
+    const int code = admin_resize_find_machines(run);
+    return code != 0 ? code : admin_resize_give_found(run);
+}
+
+/* ---- An order of one step ---- */
+
+int admin_resize_plan_step(struct admin_resize *run)
+{
+    struct cluster_order wish;
+    base_entropy_fill(&run->asked.wish.command, sizeof(run->asked.wish.command));
+    if (try_order(run, &wish) != 0)
+        return 1;
+    if (run->asked.kind != CLUSTER_ORDER_REBALANCE)
+        admin_resize_estimate(run);
+    else if (admin_resize_measure(run) != 0 || try_order(run, &wish) != 0)
+        return 1;
+    const enum torc_status status = order_plan_preview(admin_resize_facts(run), &run->plan);
+    if (status == TORC_INVALID)
+        return admin_refuse("%s", run->plan.refusal);
+    return status == TORC_OK ? 0 : admin_fail("%s", run->plan.refusal);
+}
+
+int admin_resize_give_step(struct admin_resize *run)
+{
+    struct cluster_order wish;
+    if (admin_order_refresh(&run->command) != 0 || try_order(run, &wish) != 0 ||
+        admin_resize_set_throttle(run) != 0)
+        return 1;
+    run->is_local |= !cluster_order_fits_level(&wish, &run->command.view.map);
+    return send_wish(run, &wish);
 }

@@ -65,8 +65,8 @@ static int find_joiners(struct admin_resize *run, const char *const *words, size
         addresses[i] = names.items[i];
     joiners->addresses = addresses;
     joiners->address_count = names.count;
-    joiners->whole_machines = true;
-    joiners->leavers = &run->leavers;
+    joiners->whole_machines = !run->way->is_single || run->way->adds;
+    joiners->leavers = &run->asked;
     joiners->patience_ms = JOINER_PATIENCE_MS;
     int code = admin_joiners_find(joiners, &run->command.view);
     return code != 0 ? code : admin_joiners_check(joiners, &run->command.view.map);
@@ -171,7 +171,7 @@ static enum cluster_role role_of(const struct admin_resize *run,
     const struct cluster_order *order = &view->map.order;
     const enum cluster_role given =
         cluster_order_is_under_way(order) ? cluster_order_role(order, node->id) : CLUSTER_ROLE_NONE;
-    bool may_be_dead = run->dead || run->leavers.kind == CLUSTER_ORDER_REPLACE ||
+    bool may_be_dead = run->dead || run->with.count > 0 ||
                        (node->state != CLUSTER_NODE_ACTIVE && given == CLUSTER_ROLE_NONE);
     return given == CLUSTER_ROLE_DEAD || (may_be_dead && admin_view_node(view, node->id) == NULL)
                ? CLUSTER_ROLE_DEAD
@@ -191,7 +191,7 @@ static bool names_joiner(const struct admin_resize *run, const char *name)
 static int give_roles(struct admin_resize *run, const struct names *names)
 {
     const struct cluster_map *map = &run->command.view.map;
-    run->leavers.node_count = 0;
+    run->asked.node_count = 0;
     for (size_t i = 0; i < names->count; i++) {
         bool named[CLUSTER_MAP_NODES_MAX] = {false};
         if (admin_names_has(map, names->items[i]) &&
@@ -202,7 +202,7 @@ static int give_roles(struct admin_resize *run, const struct names *names)
             const enum cluster_role role = role_of(run, &map->nodes[at]);
             if (named[at] && admin_resize_joiner(run, map->nodes[at].id) == NULL &&
                 (!is_in_place || role == CLUSTER_ROLE_DEAD))
-                (void)cluster_order_set_role(&run->leavers, map->nodes[at].id, role);
+                (void)cluster_order_set_role(&run->asked, map->nodes[at].id, role);
         }
     }
     return 0;
@@ -218,9 +218,9 @@ static bool would_only_shrink(const struct admin_resize *run)
         if (!cluster_map_has_replicas_on(map, discovery->found[i].node.id))
             return false;
     }
-    for (uint32_t i = 0; i < run->leavers.node_count; i++) {
-        if (run->leavers.roles[i] == CLUSTER_ROLE_LEAVES &&
-            cluster_order_role(&map->order, run->leavers.nodes[i]) != CLUSTER_ROLE_LEAVES)
+    for (uint32_t i = 0; i < run->asked.node_count; i++) {
+        if (run->asked.roles[i] == CLUSTER_ROLE_LEAVES &&
+            cluster_order_role(&map->order, run->asked.nodes[i]) != CLUSTER_ROLE_LEAVES)
             return true;
     }
     return false;
@@ -233,7 +233,7 @@ static int check_replacement(const struct admin_resize *run, bool has_left)
         return admin_fail("%s has no new node, so nothing was changed. `torc-admin shrink %s` "
                           "takes the machine out without a replacement",
                           run->with.items[0], run->command.arguments[0]);
-    for (size_t i = 0; i < discovery->count && run->leavers.node_count == 0; i++) {
+    for (size_t i = 0; i < discovery->count && run->asked.node_count == 0; i++) {
         if (cluster_map_find_node(&run->command.view.map, discovery->found[i].node.id) == NULL)
             return admin_fail(
                 "%s has no %s, so nothing was changed. `torc-admin grow %s` adds the new nodes",
@@ -247,7 +247,7 @@ static int find_replacement(struct admin_resize *run, const struct names *names)
 {
     struct admin_wait wait = admin_wait_for(SILENCE_MS, LOOK_INTERVAL_MS);
     int code = 0;
-    while (code == 0 && cluster_order_has_role(&run->leavers, CLUSTER_ROLE_DEAD) &&
+    while (code == 0 && cluster_order_has_role(&run->asked, CLUSTER_ROLE_DEAD) &&
            admin_wait_next(&wait)) {
         code = admin_order_refresh(&run->command);
         code = code != 0 ? code : give_roles(run, names);
@@ -256,6 +256,11 @@ static int find_replacement(struct admin_resize *run, const struct names *names)
         code = find_joiners(run, run->with.items, run->with.count);
     if (code == 0)
         code = give_roles(run, names);
+    if (code == 0 && run->way->is_single && run->asked.node_count > 1) {
+        (void)admin_names_one(&run->command.view.map,
+                              run->command.arguments[0]); /* It lists them. */
+        return 2;
+    }
     return code != 0 ? code : check_replacement(run, names->count == 0);
 }
 
@@ -263,19 +268,19 @@ int admin_resize_find_machines(struct admin_resize *run)
 {
     static struct names names;
     const char *const *words = (const char *const *)run->command.arguments;
-    if (run->leavers.kind == CLUSTER_ORDER_GROW)
+    if (run->way->adds)
         return find_joiners(run, words, run->command.argument_count);
     if (split(words, run->command.argument_count, &names) != 0)
         return 2;
     const size_t typed = names.count;
     if (keep_members(run, &names) != 0 || give_roles(run, &names) != 0)
         return 2;
-    if (run->leavers.kind == CLUSTER_ORDER_REPLACE)
+    if (run->with.count > 0)
         return find_replacement(run, &names);
     /* In a repeated command, the dead nodes may have left before the living ones. */
     bool is_repeated = names.count < typed ||
-                       admin_guard_is_ordered_out(&run->command.view.map, run->leavers.nodes[0]);
-    if (run->dead && !is_repeated && !cluster_order_has_role(&run->leavers, CLUSTER_ROLE_DEAD))
-        return admin_guard_refuse_living(run->leavers.nodes[0]);
+                       admin_guard_is_ordered_out(&run->command.view.map, run->asked.nodes[0]);
+    if (run->dead && !is_repeated && !cluster_order_has_role(&run->asked, CLUSTER_ROLE_DEAD))
+        return admin_guard_refuse_living(run->asked.nodes[0]);
     return 0;
 }

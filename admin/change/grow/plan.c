@@ -5,7 +5,6 @@
 #include "admin/change/grow/run.h"
 #include "admin/change/rebalance/measure.h"
 #include "admin/change/rebalance/oversized.h"
-#include "admin/change/rebalance/ring_plan.h"
 #include "admin/change/shards/shard.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
@@ -13,10 +12,13 @@
 #include "admin/client/map.h"
 #include "admin/client/size.h"
 #include "lib/base/assert.h"
+#include "ring/cluster/decision.h"
 #include "ring/order/rehearsal.h"
 
 enum {
     USAGE_WAIT_MS = 5000,
+    /* A new leader needs two seconds to know the load, and some to count its bytes. */
+    USAGE_PATIENCE_MS = 20000,
     LOAD_INTERVAL_MS = 1000,
     LOAD_INTERVALS = 4, /* Clients that pause for less than so many intervals still count. */
 };
@@ -55,19 +57,29 @@ void admin_resize_estimate(struct admin_resize *run)
 static int ask_usage(struct admin_resize *run)
 {
     struct admin_view *view = &run->command.view;
-    const enum cluster_measure by = run->leavers.by;
+    const enum cluster_measure by = run->asked.by;
+    if (by == CLUSTER_BY_VNODES && run->asked.kind == CLUSTER_ORDER_REBALANCE) {
+        admin_usage_ask(&view->status, &run->usage); /* This plan checks no disk. */
+        return 0;
+    }
     if (by != CLUSTER_BY_VNODES &&
         admin_usage_wait(&view->status, by == CLUSTER_BY_LOAD || run->chose_measure, USAGE_WAIT_MS,
                          &run->usage))
         return 0;
     /* A shard without a leader must not keep the other shards from being repaired. */
-    if (by == CLUSTER_BY_VNODES || cluster_order_has_role(&run->leavers, CLUSTER_ROLE_DEAD)) {
+    if (by == CLUSTER_BY_VNODES || cluster_order_has_role(&run->asked, CLUSTER_ROLE_DEAD)) {
         admin_resize_estimate(run);
         return 0;
     }
     admin_usage_free(&run->usage);
-    int code = admin_order_refresh(&run->command);
-    return code != 0 ? code : admin_plan_usage_ask(&view->status, by, &run->usage);
+    if (admin_order_refresh(&run->command) != 0)
+        return 1;
+    if (admin_usage_wait(&view->status, by == CLUSTER_BY_LOAD, USAGE_PATIENCE_MS, &run->usage))
+        return 0;
+    return admin_fail("a plan by %s needs figures of every vnode, but %s. Nothing was changed; "
+                      "`torc-admin status` says what is wrong",
+                      cluster_measure_name(by),
+                      run->usage.knows_bytes ? run->usage.why_no_load : run->usage.why_no_bytes);
 }
 
 /* Measures again until the uneven load shows in new requests. Returns true if it never does. */
@@ -86,16 +98,20 @@ static bool has_load_ended(const struct admin_view *view)
     return !lasts;
 }
 
+static bool chooses_measure(const struct cluster_order *order)
+{
+    return order->kind == CLUSTER_ORDER_GROW || order->kind == CLUSTER_ORDER_SHRINK;
+}
+
 bool admin_resize_inherit_measure(struct admin_resize *run)
 {
     const struct cluster_map *map = &run->command.view.map;
-    const bool extends =
-        cluster_order_is_under_way(&map->order) && map->order.kind != CLUSTER_ORDER_REPLACE;
-    if (run->has_by)
+    const bool extends = cluster_order_is_under_way(&map->order) && chooses_measure(&map->order);
+    if (run->by != NULL)
         return true;
-    if (!extends && !map->balancing.is_chosen && run->leavers.kind != CLUSTER_ORDER_REPLACE)
+    if (!extends && !map->balancing.is_chosen && chooses_measure(&run->asked))
         return false;
-    run->leavers.by = extends ? map->order.by : map->balancing.by;
+    run->asked.by = extends ? map->order.by : map->balancing.by;
     return true;
 }
 
@@ -105,11 +121,11 @@ int admin_resize_measure(struct admin_resize *run)
     const struct cluster_map *map = &view->map;
     run->chose_measure = !admin_resize_inherit_measure(run);
     if (run->chose_measure)
-        run->leavers.by = CLUSTER_BY_SIZE;
+        run->asked.by = CLUSTER_BY_SIZE;
     int code = ask_usage(run);
     if (code == 0 && run->chose_measure &&
         admin_choose_measure(map, &run->usage) == CLUSTER_BY_LOAD && !has_load_ended(view))
-        run->leavers.by = CLUSTER_BY_LOAD;
+        run->asked.by = CLUSTER_BY_LOAD;
     return code;
 }
 
@@ -136,6 +152,7 @@ const struct order_facts *admin_resize_facts(const struct admin_resize *run)
                                  .vnodes = run->usage.vnodes,
                                  .leaders = leaders,
                                  .unix_ms = admin_unix_ms(),
+                                 .may_crowd = run->way->is_single,
                                  .is_held = admin_status_has_unfinished_recovery(&view->status)};
     for (uint32_t at = 0; at < view->map.node_count; at++) {
         /* A node that joins may still lack the map, and has then answered only the discovery. */
@@ -179,15 +196,15 @@ void admin_resize_forecast(struct admin_resize *run)
 {
     const struct admin_view *view = &run->command.view;
     run->forecast = (struct admin_plan_forecast){.size_known = true, .time_known = true};
-    (void)order_rehearse(admin_resize_facts(run), &run->plan);
-    if (!run->plan.vnodes.is_due)
-        return;
+    if (!cluster_order_has_one_step(&run->order)) {
+        (void)order_rehearse(admin_resize_facts(run), &run->plan);
+        if (!run->plan.vnodes.is_due)
+            return;
+    }
     struct cluster_map *map = map_before_moves(&view->map, &run->plan);
     admin_plan_between(map, &run->plan.later, run->order.by, &run->usage, &run->vnodes);
     admin_map_free(map);
     run->vnodes.balance = run->plan.vnodes.balance;
-    if (run->vnodes.moves == 0)
-        return;
     admin_oversized_name(&view->status, &run->vnodes);
     admin_measure(&view->target, &run->vnodes);
     run->forecast = admin_plan_forecast(

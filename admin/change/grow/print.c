@@ -1,5 +1,5 @@
 /*
- * Shows the plan of `grow`, `shrink` or `replace`, for people and for programs.
+ * Shows the plan of an order for nodes, for people and for programs.
  */
 #include <string.h>
 
@@ -7,11 +7,11 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/change/grow/run.h"
-#include "admin/change/rebalance/ring_plan.h"
-#include "admin/change/shards/shard.h"
+#include "admin/cli/protocols.h"
 #include "admin/cli/table.h"
 #include "admin/client/map.h"
 #include "ring/cluster/decision.h"
+#include "ring/cluster/recovery.h"
 
 static bool joins(const struct admin_resize *run, const struct cluster_map_node *node)
 {
@@ -135,7 +135,7 @@ static void print_measure(const struct admin_resize *run, FILE *out)
     if (run->chose_measure)
         fprintf(out, "It is balanced by %s from now on%s; --by chooses another measure.\n", by,
                 run->order.by == CLUSTER_BY_LOAD ? ", in which its shards differ most" : "");
-    else if (run->plan.vnodes.changes_choice && run->has_by)
+    else if (run->plan.vnodes.changes_choice && run->by != NULL)
         fprintf(out, "It is balanced by %s from now on.\n", by);
     else
         fprintf(out, "It is balanced by %s%s.\n", by,
@@ -161,6 +161,25 @@ static void print_total(const struct admin_resize *run, FILE *out)
     fputs("\nClients continue reading and writing, and no request fails.\n", out);
 }
 
+void admin_resize_explain_number(uint32_t shard)
+{
+    if (shard % cluster_recovery_group_base(1) == 0)
+        fprintf(admin_out(),
+                "Shard numbers continue at %u after the recovery, since lost nodes may have used "
+                "lower ones.\n",
+                shard);
+}
+
+void admin_resize_remark_throttle(const struct admin_resize *run)
+{
+    const uint64_t bytes_max = run->command.view.map.moves.bytes_max;
+    if (run->throttle == NULL && bytes_max != MOVE_PACE_AUTO)
+        admin_print(admin_out(),
+                    "An earlier --throttle still holds: %s.\n"
+                    "`torc-admin rebalance --watch --throttle auto` ends that.\n",
+                    admin_rate_text(bytes_max).text);
+}
+
 static void print_plan(const struct admin_resize *run, FILE *out)
 {
     const struct order_plan *plan = &run->plan;
@@ -170,7 +189,7 @@ static void print_plan(const struct admin_resize *run, FILE *out)
     fputc('\n', out);
     print_shards(run, out);
     if (plan->shards_then > plan->shards_now)
-        admin_shard_explain_number(map->next_group, out);
+        admin_resize_explain_number(map->next_group);
     print_measure(run, out);
     fputc('\n', out);
     if (plan->kept_vnodes > 0)
@@ -187,8 +206,8 @@ static void print_plan(const struct admin_resize *run, FILE *out)
         fputs("WARNING: a disk has too little room, so the nodes end less even than they could.\n",
               out);
     print_total(run, out);
-    if (has_vnodes && run->throttle == NULL)
-        admin_throttle_remark(map, out);
+    if (has_vnodes)
+        admin_resize_remark_throttle(run);
 }
 
 /* ---- For programs ---- */
@@ -207,17 +226,20 @@ static json_t *nodes_json(const struct admin_resize *run)
     return nodes;
 }
 
-static json_t *added_json(const struct order_plan *plan)
+json_t *admin_resize_shards_json(const struct cluster_map *map, uint32_t first, uint32_t count)
 {
-    const struct cluster_map *map = &plan->later;
-    json_t *added = json_array();
-    for (uint32_t g = map->group_count - plan->added_count; g < map->group_count; g++) {
+    json_t *shards = json_array();
+    for (const struct cluster_map_group *group = map->groups;
+         group < map->groups + map->group_count; group++) {
+        if (group->id < first || group->id - first >= count)
+            continue;
         json_t *nodes = json_array();
-        for (uint32_t i = 0; i < map->groups[g].replica_count; i++)
-            json_array_append_new(nodes, json_integer(map->groups[g].replicas[i].node));
-        ADMIN_JSON_APPEND(added, "shard", map->groups[g].id, "nodes", nodes);
+        for (uint32_t i = 0; i < group->replica_count; i++)
+            json_array_append_new(nodes, json_integer(group->replicas[i].node));
+        ADMIN_JSON_APPEND(shards, "shard", group->id, "nodes", nodes, "consensus",
+                          admin_consensus_name(group->consensus));
     }
-    return added;
+    return shards;
 }
 
 static void append_copies(json_t *list, const struct order_copies *copies, bool is_early)
@@ -232,16 +254,16 @@ static json_t *plan_json(const struct admin_resize *run)
 {
     const struct order_plan *plan = &run->plan;
     const struct admin_plan_forecast total = total_of(run);
-    json_t *removed = json_array(), *replicas = json_array();
-    for (uint32_t i = 0; i < plan->removed_count; i++)
-        json_array_append_new(removed, json_integer(plan->removed[i]));
+    json_t *added =
+        admin_resize_shards_json(&plan->later, run->command.view.map.next_group, plan->added_count);
+    json_t *removed = admin_json_ids(plan->removed, plan->removed_count), *replicas = json_array();
     append_copies(replicas, &plan->early, true /* is_early */);
     append_copies(replicas, &plan->late, false /* is_early */);
     json_t *vnodes =
         plan->vnodes.is_due ? admin_plan_json(&run->vnodes, &run->forecast) : json_null();
     return ADMIN_JSON("by", cluster_measure_name(run->order.by), "nodes", nodes_json(run), "shards",
-                      plan->shards_now, "shards_then", plan->shards_then, "added", added_json(plan),
-                      "removed", removed, "vnodes", vnodes, "replicas", replicas, "bytes",
+                      plan->shards_now, "shards_then", plan->shards_then, "added", added, "removed",
+                      removed, "vnodes", vnodes, "replicas", replicas, "bytes",
                       admin_json_number(total.size_known, total.bytes), "ms",
                       admin_json_number(total.time_known, total.ms));
 }

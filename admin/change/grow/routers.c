@@ -51,7 +51,7 @@ void admin_resize_note_dead(struct admin_resize *run)
 {
     const struct cluster_map *map = &run->command.view.map;
     for (uint32_t at = 0; at < map->node_count && run->dead_count < CLUSTER_MAP_NODES_MAX; at++) {
-        if (cluster_order_role(&run->leavers, map->nodes[at].id) == CLUSTER_ROLE_DEAD)
+        if (cluster_order_role(&run->asked, map->nodes[at].id) == CLUSTER_ROLE_DEAD)
             run->dead_nodes[run->dead_count++] = map->nodes[at];
     }
 }

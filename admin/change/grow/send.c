@@ -1,23 +1,34 @@
 /*
- * The changes of the map that `grow`, `shrink` and `replace` send.
+ * The changes of the map that the commands send.
  */
 #include "admin/change/grow/run.h"
-#include "admin/change/rebalance/order.h"
 
 int admin_resize_send(struct admin_resize *run, Torc__Wire__ChangeOrder *change)
 {
     Torc__Wire__Place place = ADMIN_PLACE(CHANGE_ORDER, change_order, change);
+    if (!run->is_local && admin_order_place(&run->command, &place) != 0)
+        return 1;
+    return cluster_order_has_one_step(&run->order) ? admin_resize_await_step(run) : 0;
+}
+
+int admin_resize_set_moves(struct admin_resize *run, bool paused)
+{
+    Torc__Wire__MoveSettings settings = TORC__WIRE__MOVE_SETTINGS__INIT;
+    settings.paused = paused;
+    settings.bytes_max =
+        run->throttle != NULL ? run->bytes_max : run->command.view.map.moves.bytes_max;
+    Torc__Wire__Place place = ADMIN_PLACE(SET_MOVES, set_moves, &settings);
     return admin_order_place(&run->command, &place);
 }
 
 int admin_resize_set_throttle(struct admin_resize *run)
 {
-    const struct admin_view *view = &run->command.view;
-    if (run->throttle == NULL || run->bytes_max == view->map.moves.bytes_max)
+    const struct cluster_map *map = &run->command.view.map;
+    if (run->throttle == NULL || run->bytes_max == map->moves.bytes_max)
         return 0;
-    int code =
-        admin_order_refresh(&run->command); /* The change also says whether moves are paused. */
-    if (code == 0)
-        code = admin_order_settings(view->status.map, view->map.moves.paused, run->bytes_max);
-    return code != 0 ? code : admin_order_refresh(&run->command);
+    /* The change also says whether moves are paused. */
+    if (admin_order_refresh(&run->command) != 0 ||
+        admin_resize_set_moves(run, map->moves.paused) != 0)
+        return 1;
+    return run->command.view.status.map != NULL ? 0 : admin_order_refresh(&run->command);
 }

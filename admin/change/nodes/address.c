@@ -1,11 +1,15 @@
 /*
- * Tells a cluster that a node runs at another address, with or without a majority of group 0
+ * The command `node address`: tells a cluster that a node runs at another address, with or without a majority of group 0
  * (ring/cluster/addresses.h).
  */
 #include <string.h>
 
-#include "admin/cli/report.h"
+#include "admin/change/nodes/commands.h"
+#include "admin/change/nodes/newcomers.h"
 #include "admin/change/nodes/order.h"
+#include "admin/cli/frame.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/level.h"
 #include "ring/cluster/addresses.h"
@@ -156,7 +160,7 @@ static int change_map(struct admin_order *order, struct cluster_map_node *node)
                                           "The map has the new address.");
 }
 
-int admin_address_change(struct admin_order *order, struct cluster_map_node *node)
+static int change_address(struct admin_order *order, struct cluster_map_node *node)
 {
     struct admin_caller *caller = admin_caller_new(&order->view.map.cluster);
     Torc__Wire__AnnounceAddresses message = TORC__WIRE__ANNOUNCE_ADDRESSES__INIT;
@@ -171,4 +175,33 @@ int admin_address_change(struct admin_order *order, struct cluster_map_node *nod
                                      : change_map(order, node);
     admin_caller_free(caller);
     return code;
+}
+
+/* ---- The command ---- */
+
+static int set_address(struct admin_order *order)
+{
+    struct cluster_map_node node;
+    const struct cluster_map_node *named = admin_view_named_node(&order->view, order->arguments[0]);
+    int code =
+        named == NULL ? 2 : admin_moved_find(&order->view.map, order->arguments[1], named, &node);
+    if (code != 0)
+        return code;
+    fprintf(admin_out(), "Node %u moves from %s to %s.\n", node.id, named->address, node.address);
+    admin_json_plan(ADMIN_JSON("node", node.id, "address", admin_json_label(named->address),
+                               "address_then", admin_json_label(node.address)));
+    return admin_dry_run_stops() ? 1 : change_address(order, &node);
+}
+
+int admin_node_address_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin node address NODE ADDRESS [OPTIONS]",
+        "Tells the cluster that NODE, with its data, runs at another address now. This needs\n"
+        "no majority. If several nodes have moved, run it for each, with all new addresses in "
+        "--nodes.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP
+        "  plan        only with --dry-run: node, address and address_then\n",
+        "  torc-admin node address 2 tcp://10.0.1.2:7380 --nodes tcp://10.0.0.1:7380\n", 2, 2};
+    admin_level_accept_old(); /* Its nodes must find each other before `upgrade` can raise it. */
+    return admin_order_main(&usage, NULL, set_address, argc, argv);
 }

@@ -1,5 +1,5 @@
 /*
- * admin/change/nodes/commands -- the commands `node ...`, `replica ...` and `leader ...`.
+ * admin/change/nodes/commands -- the commands `node ...`, `replica ...` and `leader ...` that give no order.
  */
 #ifndef TORC_ADMIN_CHANGE_NODES_COMMANDS_H
 #define TORC_ADMIN_CHANGE_NODES_COMMANDS_H
@@ -7,13 +7,10 @@
 /* list.c */
 int admin_node_list_main(int argc, char **argv);
 int admin_replica_list_main(int argc, char **argv);
-/* join.c */
-int admin_node_add_main(int argc, char **argv);
-int admin_node_replace_main(int argc, char **argv);
+/* address.c */
 int admin_node_address_main(int argc, char **argv);
 /* leave.c */
 int admin_node_drain_main(int argc, char **argv);
-int admin_node_remove_main(int argc, char **argv);
 /* zone.c */
 int admin_node_zone_main(int argc, char **argv);
 /* balance.c */

@@ -19,7 +19,7 @@
     "  by          size, load, or vnodes: by numbers, also for lack of data or load\n"             \
     "  nodes[]     node, and its before, after and share: in bytes, reads per minute or numbers\n"
 
-/* Reads the value of --by, or takes the map's choice if `text` is NULL. Returns 0, or 2 after it has printed
+/* Reads the value of --by, or takes the map's choice if `text` is NULL. Only then does it need a map. Returns 0, or 2 after it has printed
  * what is wrong. */
 int admin_facts_read_by(const char *text, const struct cluster_map *map,
                         enum cluster_measure *ret_by);

@@ -41,7 +41,7 @@ static uint32_t replaced_by(const struct admin_joiners *joiners, const struct cl
                             const struct cluster_map_node *node)
 {
     const struct cluster_map_node *owner = admin_map_node_at(map, node->address);
-    return admin_newcomer_may_replace(joiners->leavers, owner) ? owner->id : joiners->replaces;
+    return admin_newcomer_may_replace(joiners->leavers, owner) ? owner->id : 0;
 }
 
 /* Returns the replaced node whose zone the node inherits. 0: there is none, or the leavers have several zones. */

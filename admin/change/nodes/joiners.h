@@ -19,7 +19,6 @@ struct admin_joiners { /* It is large: keep it in static memory. */
     const char *const *addresses;
     size_t address_count;
     bool whole_machines; /* The other new nodes of the named nodes' machines join too. */
-    uint32_t replaces;   /* The node whose place the one new node takes, or 0. */
     /* NULL, or the nodes that the joiners replace together. A joiner may have the address of a dead one. */
     const struct cluster_order *leavers;
     uint64_t patience_ms;             /* How long a node may take to answer. */

@@ -1,5 +1,5 @@
 /*
- * The commands `node drain` and `node remove`. They only set the node's state in the map. The leader of the
+ * `node drain`, and the removal of a node without an order. They only set the node's state in the map. The leader of the
  * placement group then orders successors for its replicas.
  */
 #include "admin/change/nodes/guard.h"
@@ -36,7 +36,10 @@ static void describe(const struct admin_order *order, const struct cluster_map_n
         fprintf(out, "gives its %u %s", replicas,
                 replicas == 1 ? "replica to another node" : "replicas to other nodes");
     fputs(state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good.\n" : ".\n", out);
-    admin_rule_warn(out, &order->view.map, node->id, NULL);
+    struct cluster_map later;
+    admin_guard_map_without(&order->view.map, node->id, &later);
+    admin_rule_warn(&order->view.map, &later);
+    cluster_map_fini(&later);
     warn_of_room(out, &order->view, node->id);
     if (state == CLUSTER_NODE_REMOVED)
         admin_harm(ADMIN_ENDS_PROTECTION, ADMIN_LEAVER_HARM);
@@ -53,8 +56,7 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
     admin_preview(&order->view, (struct admin_preview){.emptied = node->id,
                                                        .leaves = state == CLUSTER_NODE_REMOVED});
     if (node->state < state) {
-        if (admin_guard_count(&order->view.map, node->id) != 0 ||
-            (order->flag && admin_guard_majority(&order->view) != 0))
+        if (admin_guard_count(&order->view.map, node->id) != 0)
             return 1;
         describe(order, node, state);
         if (!admin_agree("Continue?") || admin_order_node_state(order, node->id, state) != 0)
@@ -65,25 +67,24 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
 
 static int drain(struct admin_order *order)
 {
-    struct admin_text result;
     const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);
     if (node == NULL)
         return 2;
     if (!order->flag) {
-        result = admin_text(
+        const struct admin_text result = admin_text(
             "The node has no replicas. `torc-admin node remove %u` takes it out of the cluster.",
             node->id);
         return empty(order, node, CLUSTER_NODE_DRAINING, result.text);
     }
-    result =
-        admin_text("The node may get replicas again. `torc-admin node add %s` gives it its share.",
-                   node->address);
     admin_preview(&order->view, (struct admin_preview){0});
     if (admin_guard_stays(&order->view.map, node->id) != 0 ||
         admin_order_stops_dry("The node may get replicas again."))
         return 1;
     int code = admin_order_node_state(order, node->id, CLUSTER_NODE_ACTIVE);
-    return code != 0 ? code : admin_order_finish(order, &(struct admin_goal){0}, result.text);
+    return code != 0 ? code
+                     : admin_order_finish(order, &(struct admin_goal){0},
+                                          "The node may get replicas again. `torc-admin replica "
+                                          "balance` gives it its share.");
 }
 
 int admin_node_drain_main(int argc, char **argv)
@@ -104,40 +105,19 @@ int admin_node_drain_main(int argc, char **argv)
     return admin_order_main(&usage, &cancel, drain, argc, argv);
 }
 
-static int remove_node(struct admin_order *order)
+int admin_order_remove_node(struct admin_order *order, const struct cluster_map_node *node,
+                            bool is_dead)
 {
     const char *result =
         order->view.target.dev
             ? "The node has left. If `./dev up` started it, it runs on without work. Otherwise "
               "stop it."
             : "The node has left. Stop it if it runs, and take it out of the routers' seeds.";
-    if (admin_view_names_former_node(&order->view, order->arguments[0])) {
+    if (node == NULL) {
         admin_preview(&order->view, (struct admin_preview){0});
         return admin_order_finish(order, &(struct admin_goal){0}, result);
     }
-    const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);
-    if (node == NULL)
-        return 2;
-    bool answers = admin_view_node(&order->view, node->id) != NULL;
-    if (node->state == CLUSTER_NODE_ACTIVE && answers && order->flag)
-        return admin_guard_refuse_living(node->id);
-    if (node->state == CLUSTER_NODE_ACTIVE && !answers && !order->flag)
-        return admin_fail("node %u does not answer. If it is gone for good, run `torc-admin node "
-                          "remove %u --dead`",
-                          node->id, node->id);
+    if (is_dead && node->state != CLUSTER_NODE_REMOVED && admin_guard_majority(&order->view) != 0)
+        return 1;
     return empty(order, node, CLUSTER_NODE_REMOVED, result);
-}
-
-int admin_node_remove_main(int argc, char **argv)
-{
-    static const struct admin_option dead =
-        ADMIN_FLAG_OPTION("--dead", "the node does not answer, and will not come back", NULL);
-    static const struct admin_usage usage = {
-        "torc-admin node remove NODE [--dead] [OPTIONS]",
-        "Drains NODE, and takes it out of the cluster. No node gets its number "
-        "again.\n" ADMIN_NODE_HELP ADMIN_ORDER_HELP ADMIN_PREVIEW_HELP,
-        "  torc-admin node remove 2 --nodes tcp://10.0.0.1:7380\n"
-        "  torc-admin node remove db5 --dead --yes\n",
-        1, 1};
-    return admin_order_main(&usage, &dead, remove_node, argc, argv);
 }

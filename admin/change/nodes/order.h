@@ -85,7 +85,8 @@ int admin_order_finish(struct admin_order *order, const struct admin_goal *goal,
 /* Prints the result without waiting. */
 int admin_order_report(const struct admin_order *order, const char *result);
 
-/* The work of `node address`, after `node` has answered at its new address. In address.c. */
-int admin_address_change(struct admin_order *order, struct cluster_map_node *node);
+/* Marks the node as removed, and waits until repairs have emptied it. NULL: it has left already. In leave.c. */
+int admin_order_remove_node(struct admin_order *order, const struct cluster_map_node *node,
+                            bool is_dead);
 
 #endif /* TORC_ADMIN_CHANGE_NODES_ORDER_H */

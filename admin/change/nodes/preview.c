@@ -54,45 +54,15 @@ static void move(struct trial *trial, struct cluster_replacement step)
     }
 }
 
-static void move_planned(struct trial *trial, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        move(trial, trial->steps[i]);
-}
-
-/* The replacement gets each replica that the rule for hosts and zones allows there. Repair places the others. */
-static void move_to_replacement(struct trial *trial, uint32_t old, uint32_t new)
-{
-    const struct cluster_map *map = &trial->later.map;
-    if (cluster_map_find_node(map, old) == NULL || cluster_map_find_node(map, new) == NULL)
-        return;
-    const uint32_t from = cluster_spread_position(map, old), to = cluster_spread_position(map, new);
-    struct cluster_spread spread;
-    cluster_spread_init(&spread, map);
-    for (uint32_t g = 0; g < map->group_count; g++) {
-        const struct cluster_spread_set set = cluster_spread_set_of(map, &map->groups[g]);
-        if (cluster_spread_set_has(&set, from) && !cluster_spread_set_has(&set, to) &&
-            cluster_spread_judge(&spread, &set, from, to) != CLUSTER_SPREAD_BREAKS)
-            move(trial, (struct cluster_replacement){
-                            cluster_map_replica_on(&map->groups[g], old)->id, new});
-    }
-}
-
 static void move_all(struct trial *trial, const struct admin_preview *preview)
 {
-    const struct cluster_facts *facts = &trial->facts.facts;
-    size_t left_out;
     move(trial, preview->step);
-    if (preview->emptied != 0 && preview->joiners != NULL)
-        move_to_replacement(trial, preview->emptied, preview->joiners->found[0].node.id);
-    if (preview->emptied != 0)
-        move_planned(trial, cluster_disks_plan_repair(facts, trial->steps, CLUSTER_GROUPS_MAX));
-    for (size_t i = 0;
-         preview->gives_shares && preview->joiners != NULL && i < preview->joiners->count; i++) {
-        const uint32_t node = preview->joiners->found[i].node.id;
-        if (cluster_map_find_node(facts->map, node) != NULL)
-            move_planned(trial, cluster_disks_plan_share(facts, node, trial->steps, &left_out));
-    }
+    const size_t count =
+        preview->emptied == 0
+            ? 0
+            : cluster_disks_plan_repair(&trial->facts.facts, trial->steps, CLUSTER_GROUPS_MAX);
+    for (size_t i = 0; i < count; i++)
+        move(trial, trial->steps[i]);
 }
 
 struct holding {

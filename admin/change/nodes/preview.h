@@ -1,5 +1,5 @@
 /*
- * admin/change/nodes/preview -- the plan of a command for single nodes or replicas, for --dry-run --json. It lets
+ * admin/change/nodes/preview -- the plan of a command that gives no order, for --dry-run --json. It lets
  * the planners that the command and the cluster use work on a copy of the map. The fields are those of `grow`.
  */
 #ifndef TORC_ADMIN_CHANGE_NODES_PREVIEW_H
@@ -14,8 +14,7 @@
     "  plan        only with --dry-run: nodes[], replicas[] and bytes, as in `grow`\n"
 
 struct admin_preview {                     /* All zero: nothing moves. */
-    const struct admin_discovery *joiners; /* With `emptied`, the one joiner replaces that node. */
-    bool gives_shares;                     /* The joiners get their share of the replicas. */
+    const struct admin_discovery *joiners; /* They stay empty. */
     uint32_t emptied;                      /* A node that gives all its replicas up, */
     bool leaves;                           /* and then leaves the cluster. */
     struct cluster_replacement step;

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "admin/change/nodes/guard.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "ring/order/guard.h"
@@ -31,7 +30,7 @@ static void spread_harm(const char *text)
 }
 
 /* The guard names one risk, and that of zones first. An operator who may accept the risks must learn of hosts too. */
-static void warn_of_spread(const struct cluster_map *map, const struct cluster_map *later)
+void admin_rule_warn(const struct cluster_map *map, const struct cluster_map *later)
 {
     char first[ORDER_TEXT_SIZE], of_hosts[ORDER_TEXT_SIZE];
     struct cluster_map before, after;
@@ -46,43 +45,6 @@ static void warn_of_spread(const struct cluster_map *map, const struct cluster_m
     cluster_map_fini(&after);
 }
 
-/* Counts the replicas of the leaver that the joiner cannot take. */
-static uint32_t count_misfits(const struct cluster_spread *after, uint32_t leaver, uint32_t joiner)
-{
-    const struct cluster_map *map = after->map;
-    uint32_t from = cluster_spread_position(map, leaver), to = cluster_spread_position(map, joiner);
-    uint32_t count = 0;
-    for (uint32_t g = 0; g < map->group_count; g++) {
-        const struct cluster_spread_set set = cluster_spread_set_of(map, &map->groups[g]);
-        count += cluster_spread_set_has(&set, from) &&
-                 cluster_spread_judge(after, &set, from, to) == CLUSTER_SPREAD_BREAKS;
-    }
-    return count;
-}
-
-void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
-                     const struct cluster_map_node *joiner)
-{
-    if (joiner != NULL &&
-        (map->node_count == CLUSTER_MAP_NODES_MAX || cluster_map_had_node(map, joiner->id)))
-        return; /* The map does not get the node. */
-    struct cluster_map later;
-    admin_guard_map_without(map, leaver, &later);
-    if (joiner != NULL)
-        cluster_map_add_node(&later, joiner);
-    warn_of_spread(map, &later);
-    struct cluster_spread after;
-    cluster_spread_init(&after, &later);
-    uint32_t misfits =
-        leaver != 0 && joiner != NULL ? count_misfits(&after, leaver, joiner->id) : 0;
-    if (misfits > 0)
-        fprintf(
-            out,
-            "%u of these replicas would be too many for its host or zone, and go to other nodes.\n",
-            misfits);
-    cluster_map_fini(&later);
-}
-
 void admin_rule_warn_of_zone(const struct cluster_map *map, const struct cluster_map_node *node,
                              const char *zone)
 {
@@ -90,7 +52,7 @@ void admin_rule_warn_of_zone(const struct cluster_map *map, const struct cluster
     cluster_map_init(&later, map->allocator);
     cluster_map_copy(&later, map);
     admin_store(later.nodes[node - map->nodes].zone, CLUSTER_ZONE_SIZE, "%s", zone);
-    warn_of_spread(map, &later);
+    admin_rule_warn(map, &later);
     cluster_map_fini(&later);
 }
 

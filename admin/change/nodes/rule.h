@@ -8,10 +8,8 @@
 
 #include "ring/cluster/spread.h"
 
-/* Prints a warning if the rule gets looser when the node `leaver` (0: none) stops being active, and `joiner`
- * (NULL: none) joins. With both, also says how many of the leaver's replicas do not fit on the joiner. */
-void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
-                     const struct cluster_map_node *joiner);
+/* Names the harm if the rule is looser in `later`, where the nodes that leave are not active. */
+void admin_rule_warn(const struct cluster_map *map, const struct cluster_map *later);
 /* Names the harm if the rule gets looser when this node of the map gets the zone, which may be empty. */
 void admin_rule_warn_of_zone(const struct cluster_map *map, const struct cluster_map_node *node,
                              const char *zone);

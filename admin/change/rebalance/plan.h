@@ -1,7 +1,6 @@
 /*
- * admin/change/rebalance/plan -- decides which vnodes a rebalance moves. A pure function of the cluster's map, the
- * operator's wish and the usage of the vnodes. ring/plan/vnodes/planner makes a plan by vnodes, ring/plan/vnodes/balancer one by size or
- * load, and their checkers check it. The map must be whole (admin_map_is_whole).
+ * admin/change/rebalance/plan -- describes the moves of vnodes that ring/order/ has planned: what each shard gives and
+ * gets, and how long that takes. The map must be whole (admin_map_is_whole).
  */
 #ifndef TORC_ADMIN_CHANGE_REBALANCE_PLAN_H
 #define TORC_ADMIN_CHANGE_REBALANCE_PLAN_H
@@ -20,30 +19,7 @@
 #include "ring/plan/vnodes/planner.h"
 #include "lib/wire/torc.pb-c.h"
 
-enum {
-    ADMIN_WEIGHTS_MAX = RING_BALANCE_SHARDS_MAX,
-    ADMIN_PLAN_TEXT_SIZE = 512,
-    ADMIN_PLAN_NAME_SIZE = 128
-};
-
-struct admin_weights { /* A weight of 0 empties the shard. */
-    struct ring_group_weight items[ADMIN_WEIGHTS_MAX];
-    size_t count;
-};
-
-/* The operator's wish. Where it says nothing, the map's choice holds. All zero: a plain `rebalance`. */
-struct admin_plan_wish {
-    bool has_by;
-    enum cluster_measure by;
-    struct admin_weights weights;
-};
-
-/* Facts about the cluster beside its map. */
-struct admin_plan_facts {
-    const struct admin_ring_usage
-        *usage;                        /* NULL: not known, which is enough for a plan by vnodes. */
-    const struct admin_status *status; /* The disks. NULL, or a node that it lacks: no limit. */
-};
+enum { ADMIN_PLAN_NAME_SIZE = 128 };
 
 struct admin_plan_data {
     uint64_t keys, bytes;
@@ -74,8 +50,6 @@ struct admin_plan_speed { /* The results of admin/change/rebalance/measure. */
 struct admin_plan {
     uint64_t map_version;
     enum cluster_measure by;
-    bool chooses;        /* The order carries `by` and the weights, and the map keeps them. */
-    bool changes_choice; /* The map has other ones so far. */
     uint32_t vnode_count;
     struct ring_vnode_place *places; /* Owners and targets in the map. */
     uint32_t *targets;               /* One for each vnode. */
@@ -93,24 +67,7 @@ struct admin_plan {
     struct admin_plan_speed speed;
 };
 
-/* Adds a weight such as "3=2": weight 2 for shard 3. Returns false if the text is not valid, or if
- * there are too many weights. */
-bool admin_weights_add(struct admin_weights *weights, const char *text);
-
-/* Returns the measure of the wish, or else that of the map. */
-enum cluster_measure admin_plan_measure(const struct cluster_map *map,
-                                        const struct admin_plan_wish *wish);
-
-/* Plans targets that give each shard its share. The map may have shards and nodes that do not exist yet. Returns
- * NULL, and the caller frees the plan. Otherwise returns the reason, which may be in `text` (ADMIN_PLAN_TEXT_SIZE
- * bytes). */
-const char *admin_plan_make(const struct cluster_map *map, const struct admin_plan_wish *wish,
-                            struct admin_plan_facts facts, struct admin_plan *ret_plan, char *text);
-/* The one reason that is no fault of the wish. */
-extern const char admin_plan_no_room[];
-/* Makes the plan that stops all moves: every vnode stays where it is. The caller frees it. */
-void admin_plan_stay(const struct cluster_map *map, struct admin_plan *ret_plan);
-/* Describes the moves from `map` to the targets and weights of `later`, which another planner has chosen. `map` has
+/* Describes the moves from `map` to the targets and weights of `later`. `map` has
  * all shards of both. The caller frees the plan. */
 void admin_plan_between(const struct cluster_map *map, const struct cluster_map *later,
                         enum cluster_measure by, const struct admin_ring_usage *usage,
@@ -130,9 +87,6 @@ struct admin_plan_data admin_plan_then(const struct admin_plan_shard *shard);
  * UINT32_MAX: it has something, and the weight 0. */
 uint32_t admin_plan_per_mille(const struct admin_plan *plan, const struct admin_plan_shard *shard,
                               bool is_after);
-/* Returns the figures of the plan, as the map keeps them. The time is not set. */
-struct cluster_decision admin_plan_decision(const struct admin_plan *plan,
-                                            enum cluster_cause cause);
 
 /* An estimate of the data that will move, and of the time. */
 struct admin_plan_forecast {

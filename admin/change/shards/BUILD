@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# Commands that list, add and remove shards.
+# The state of shards, and `shard list`.
 cc_library(
     name = "shards",
     srcs = glob(["*.c"]),
@@ -15,8 +15,6 @@ cc_library(
         "//admin/client",
         "//admin/inspect/status",
         "//lib/base",
-        "//lib/base:system",
         "//ring/cluster",
-        "//ring/plan/nodes",
     ],
 )

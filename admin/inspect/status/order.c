@@ -83,6 +83,15 @@ static void note_missing_room(const struct admin_status *status,
     }
 }
 
+static void add_own_findings(const struct admin_status *status,
+                             struct admin_order_progress *progress)
+{
+    if (progress->wait == ORDER_WAIT_NODE)
+        advise_on_node(status, progress);
+    if (is_copying(progress))
+        note_missing_room(status, progress);
+}
+
 void admin_status_order_progress(const struct admin_status *status,
                                  const struct cluster_order *order,
                                  struct admin_order_progress *ret_progress)
@@ -104,10 +113,19 @@ void admin_status_order_progress(const struct admin_status *status,
                                                   .waited_ms = told->waited_ms,
                                                   .is_blocked = told->is_blocked};
     set_texts(ret_progress, told->step, told->wait, told->text);
-    if (ret_progress->wait == ORDER_WAIT_NODE)
-        advise_on_node(status, ret_progress);
-    if (is_copying(ret_progress))
-        note_missing_room(status, ret_progress);
+    add_own_findings(status, ret_progress);
+}
+
+void admin_status_order_verdict(const struct admin_status *status,
+                                const struct order_verdict *verdict,
+                                struct admin_order_progress *ret_progress)
+{
+    *ret_progress = (struct admin_order_progress){.subject = verdict->subject,
+                                                  .bytes_left = verdict->bytes_left,
+                                                  .is_blocked = order_wait_blocks(verdict->wait)};
+    set_texts(ret_progress, cluster_step_name(verdict->step), order_wait_name(verdict->wait),
+              verdict->text);
+    add_own_findings(status, ret_progress);
 }
 
 /* ---- For people ---- */
@@ -157,8 +175,10 @@ static void add_names(const struct cluster_map *map, const struct cluster_order 
 struct admin_text admin_status_order_title(const struct cluster_map *map,
                                            const struct cluster_order *order)
 {
-    const bool grows = order->kind == CLUSTER_ORDER_GROW;
-    struct admin_text text = admin_text("%s", cluster_order_kind_name(order->kind));
+    const bool grows = cluster_order_direction(order) == CLUSTER_ORDER_GROW;
+    struct admin_text text = admin_text("%s", cluster_order_name(order));
+    if (order->kind == CLUSTER_ORDER_REMOVE_SHARD)
+        admin_text_add(&text, " %u", order->wish.removed);
     add_names(map, order, !grows /* of_leavers */, " ", &text);
     add_names(map, order, grows /* of_leavers */,
               grows                                 ? ", and remove "
@@ -202,7 +222,9 @@ struct admin_text admin_status_order_line(const struct admin_order_progress *pro
 
 struct admin_text admin_status_order_hint(const struct cluster_order *order)
 {
-    const char *command = cluster_order_kind_name(order->kind);
+    const char *command = cluster_order_name(order);
+    if (order->kind == CLUSTER_ORDER_REMOVE_SHARD && order->has_changed_map)
+        return admin_text("`torc-admin %s --watch` follows the order", command);
     return admin_text("`torc-admin %s --watch` follows the order, and `torc-admin %s --cancel%s",
                       command, command,
                       order->state == CLUSTER_ORDER_CANCELLING ? " --force` ends it as it stands"
@@ -255,7 +277,7 @@ bool admin_status_order_has_node(const struct cluster_map *map, uint32_t node)
 int admin_status_order_refuse(const struct cluster_map *map)
 {
     const struct cluster_order order = order_of(map);
-    return cluster_order_is_under_way(&order) ? admin_fail("%s", cluster_order_busy_text(&order))
+    return cluster_order_is_exclusive(&order) ? admin_fail("%s", cluster_order_busy_text(&order))
                                               : 0;
 }
 
@@ -281,7 +303,7 @@ json_t *admin_status_order_json(const struct admin_status *status)
         return json_null();
     if (runs)
         admin_status_order_progress(status, &order, &progress);
-    return ADMIN_JSON("number", order.number, "kind", cluster_order_kind_name(order.kind), "title",
+    return ADMIN_JSON("number", order.number, "kind", cluster_order_name(&order), "title",
                       admin_json_label(admin_status_order_title(status->map, &order).text),
                       "began_ms", order.began_ms, "state", cluster_order_state_name(order.state),
                       "joining", nodes_json(&order, CLUSTER_ROLE_JOINS, CLUSTER_ROLE_GAINS),

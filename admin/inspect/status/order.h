@@ -1,5 +1,5 @@
 /*
- * admin/inspect/status/order -- shows the cluster's order to grow, shrink or replace, and what the leader of the
+ * admin/inspect/status/order -- shows the cluster's order, and what the leader of the
  * placement group says about its progress.
  */
 #ifndef TORC_ADMIN_INSPECT_STATUS_ORDER_H
@@ -16,7 +16,7 @@
 #include "ring/order/verdict.h"
 
 #define ADMIN_ORDER_JSON_HELP                                                                      \
-    "  order       the last grow, shrink or replace, or null: number, kind, title, began_ms,\n"    \
+    "  order       the last order, or null: number, kind (its command), title, began_ms,\n"        \
     "              state (running, cancelling, done, cancelled or stopped), joining[],\n"          \
     "              leaving[] and dead[] (nodes), shards; while it is under way, else null:\n"      \
     "              step, wait, text, blocked, waited_ms, bytes_left, left_ms\n"
@@ -36,6 +36,10 @@ struct admin_order_progress {
 void admin_status_order_progress(const struct admin_status *status,
                                  const struct cluster_order *order,
                                  struct admin_order_progress *ret_progress);
+/* The same for an order whose steps a command takes itself. */
+void admin_status_order_verdict(const struct admin_status *status,
+                                const struct order_verdict *verdict,
+                                struct admin_order_progress *ret_progress);
 
 /* The title is such as "replace db2 with db4". */
 struct admin_text admin_status_order_title(const struct cluster_map *map,

@@ -189,38 +189,3 @@ size_t cluster_disks_plan_overdraft(const struct cluster_facts *facts,
 {
     return plan_repair((struct repair){facts, ret_disks, .may_overdraw = true}, ret_steps, max);
 }
-
-/* ---- A new node's share ---- */
-
-static uint64_t replica_bytes(const struct cluster_facts *facts, uint64_t replica)
-{
-    for (uint32_t g = 0; g < facts->map->group_count; g++) {
-        const struct cluster_map_group *group = &facts->map->groups[g];
-        for (uint32_t i = 0; i < group->replica_count; i++) {
-            if (group->replicas[i].id == replica)
-                return cluster_facts_shard(facts, g).bytes;
-        }
-    }
-    return 0;
-}
-
-/* No step relies on another one, since a group has at most one. */
-size_t cluster_disks_plan_share(const struct cluster_facts *facts, uint32_t node,
-                                struct cluster_replacement *ret_steps, size_t *ret_left_out)
-{
-    struct cluster_spread spread;
-    struct cluster_disks disks;
-    cluster_spread_init(&spread, facts->map);
-    cluster_disks_init(&disks, facts, &spread);
-    uint32_t at = cluster_spread_position(facts->map, node);
-    size_t count = cluster_share_plan(facts->map, facts->liveness, node, ret_steps), kept = 0;
-    for (size_t i = 0; i < count; i++) {
-        uint64_t bytes = replica_bytes(facts, ret_steps[i].replica);
-        if (!cluster_disks_have_room(&disks, at, bytes))
-            continue;
-        cluster_disks_take(&disks, at, bytes);
-        ret_steps[kept++] = ret_steps[i];
-    }
-    *ret_left_out = count - kept;
-    return kept;
-}

@@ -42,9 +42,5 @@ size_t cluster_disks_plan_repair(const struct cluster_facts *facts,
 size_t cluster_disks_plan_overdraft(const struct cluster_facts *facts,
                                     struct cluster_replacement *ret_steps, size_t max,
                                     struct cluster_disks *ret_disks);
-/* Plans as cluster_share_plan does, without the steps for which the node's disk has no room. *ret_left_out is
- * their number. */
-size_t cluster_disks_plan_share(const struct cluster_facts *facts, uint32_t node,
-                                struct cluster_replacement *ret_steps, size_t *ret_left_out);
 
 #endif /* TORC_RING_PLAN_NODES_DISKS_H */

@@ -66,7 +66,7 @@ def dry_runs_change_nothing():
     holder = next(group for group in status()["groups"] if group["group"] == 1)["replicas"][0]["node"]
     run_dry(
         ("dev grow --count 2", "s6"), ("dev replace s2", "empty node 5"), ("shrink 4", ""),
-        ("node drain 4", "gives its"), ("node drain 4 --cancel", "again"), ("node remove 4", "for good"),
+        ("node drain 4", "gives its"), ("node drain 4 --cancel", "again"), ("node remove 4", "leaves"),
         ("node zone 4 east", "zone"), (f"replica replace 1 {holder}", "deletes its replica"), ("replica balance", ""),
         ("shard add", "6"), ("shard remove 5", "can be removed"), ("rebalance", ""), ("balance on", ""),
         ("backup backups --keep 1", f"{first} is deleted"), ("backup backups --keep 2", "No older"),

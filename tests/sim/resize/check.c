@@ -108,8 +108,8 @@ void resize_report(const struct sim *sim)
     const struct cluster_order *order = &sim->resize.order;
     fprintf(stderr,
             "order %u: %s to %u shards, %s, at the step %s; nodes and roles:", order->number,
-            cluster_order_kind_name(order->kind), order->shards,
-            cluster_order_state_name(order->state), cluster_step_name(order->step));
+            cluster_order_name(order), order->shards, cluster_order_state_name(order->state),
+            cluster_step_name(order->step));
     for (uint32_t i = 0; i < order->node_count; i++)
         fprintf(stderr, " %u=%u", order->nodes[i], order->roles[i]);
     fputc('\n', stderr);

@@ -168,7 +168,7 @@ static void give(struct sim *sim, const struct cluster_map *map, uint32_t leaver
         wish.shards = (uint32_t)sim_draw(sim, 2, SHARDS_MAX);
     else if (!is_dead)
         wish.shards = (uint32_t)sim_draw(sim, 0, 2);
-    Torc__Wire__Order message = cluster_order_message(&wish);
+    Torc__Wire__Order message = cluster_order_message(&wish, &(Torc__Wire__ShardWish){0});
     Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
     change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE;
     change.give = &message;

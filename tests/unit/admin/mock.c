@@ -140,6 +140,7 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
     for (size_t i = 0; i < mock->map->n_groups; i++) {
         torc__wire__replica_status__init(&replicas[i]);
         replicas[i].group = mock->map->groups[i]->id;
+        replicas[i].replica = mock->map->groups[i]->replicas[0]->id;
         replicas[i].role = 3;
         replicas[i].serving = replicas[i].group != 0 || !mock->options.no_placement_leader;
         replicas[i].serving &= reply.uptime_ms / 1000 > mock->options.leaderless_statuses;

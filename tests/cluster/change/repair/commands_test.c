@@ -19,7 +19,7 @@ static void mistakes_change_nothing(void)
     SHELL_SAYS(shell_admin(1, "node drain 1"), "--yes");
     SHELL_SAYS(shell_admin(1, "node remove 1 --dead --yes"), "is not dead");
     SHELL_SAYS(shell_admin(1, "node replace 1 --with tcp://127.0.0.1:%u --yes", cluster.port + 2),
-               "in the cluster already");
+               "has no new node");
     CLUSTER_CHECK(strstr(shell_admin(0, "replica list"), "leaves") == NULL);
 }
 

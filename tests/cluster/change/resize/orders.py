@@ -107,6 +107,32 @@ def plans_agree_with_their_results(cluster):
     check_result(cluster, cluster.json("replace", 3, "--with", *cluster.boot(6), "--yes")["plan"])
 
 
+def shards_change_by_orders(cluster):
+    cluster.fill()
+    added = cluster.json("shard", "add", "--count", 2)
+    assert added["serving"] and len(added["added"]) == 2 and added["order"]["kind"] == "shard add", added
+    first, second = (shard["shard"] for shard in added["added"])
+    assert "too late" in cluster.run("shard", "add", "--cancel").finish(expect=1)
+
+    cluster.run("rebalance", "--throttle", "1KiB").wait_for_question().answer().close_terminal(after="--cancel")
+    wait_until(lambda: cluster.order()["wait"] == "vnodes", "the rebalance moves vnodes")
+    assert "order: rebalance; moving vnodes" in cluster.admin("status")[1]
+    assert '"rebalance"' in cluster.run("grow", "--cancel", "--yes").finish(expect=1)
+    assert cluster.json("rebalance", "--cancel")["order"]["state"] == "cancelled"
+    wait_until(lambda: cluster.json("move", "list")["left"] == 0, "all vnodes stay")
+
+    # Another order takes the place of the rebalance, whose command goes on following the moves.
+    command = cluster.run("rebalance", "--weight", f"{second}=0", "--yes")
+    wait_until(lambda: cluster.order()["wait"] == "vnodes", "the rebalance moves vnodes")
+    assert cluster.json("shard", "add")["order"]["state"] == "done"
+    assert cluster.json("rebalance", "--watch", "--throttle", "off")["done"]
+    assert "every vnode is where it should be" in command.finish()
+    assert "--weight" in cluster.run("shard", "remove", first).finish(expect=1)
+    for _ in range(2):
+        assert cluster.json("shard", "remove", second)["removed"] == second
+    cluster.check_data()
+
+
 def machines_are_wiped_replaced_and_lost(cluster):
     cluster.zones = {1: "a", 2: "b", 3: "c", 4: "c"}
     cluster.fill(shards=6)
@@ -161,4 +187,4 @@ def a_machine_dies_during_an_order(cluster):
 
 
 run(an_operator_grows_errs_and_repairs, machines_are_wiped_replaced_and_lost, a_machine_dies_during_an_order,
-    plans_agree_with_their_results, kind=Loaded)
+    plans_agree_with_their_results, shards_change_by_orders, kind=Loaded)

@@ -138,7 +138,7 @@ def a_drain_and_an_add_mind_the_disks(cluster):
     assert count_on(5) == before, cluster.rows()
     make_tight(2)
     cluster.says(0, "node", "drain", 2, "--cancel")
-    assert "has room for only" in cluster.says(0, "node", "add", cluster.at(2), "--yes")
+    assert "a disk has too little room" in cluster.says(0, "node", "add", cluster.at(2), "--yes")
     assert count_on(2) == 0
 
 

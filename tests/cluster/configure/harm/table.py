@@ -30,9 +30,9 @@ ELSEWHERE = {
     ("node zone", ENDS),  # tests/cluster/change/spread/spread.py
     ("init", DELETES),  # tests/cluster/shard/birth/no_numbers.py
     ("grow", ENDS), ("grow", MOVES), ("replace", ENDS), ("replace", MOVES),  # tests/cluster/change/resize
-    ("rebalance", MOVES),  # tests/unit/admin/change/rebalance/rebalance_test.c
+    ("rebalance", MOVES),  # tests/unit/admin/change/grow/rebalance_test.c
     ("replica balance", MOVES),  # tests/cluster/change/spread/spread.py
-    ("rebalance", DELETES),  # tests/unit/admin/change/rebalance/rebalance_test.c
+    ("rebalance", DELETES),  # tests/unit/admin/change/grow/rebalance_test.c
     ("upgrade", ENDS),  # tests/cluster/inspect/monitor/copies.py
     ("standby promote", INTERRUPTS),  # tests/cluster/install/lost/sites.py
 }

@@ -70,7 +70,7 @@ def check_commands():
         (addresses(D), [*tool, "node", "add", "{}", "--dry-run"], 0, f"tcp://[{D}]:7401"),
         (addresses(D), [*tool, "replace", 2, "--with", "{}", "--dry-run"], 0, D),
         (addresses(B), [*tool, "replace", "{}", "--with", D, "--dry-run"], 0, D),
-        (addresses(B), [*tool, "node", "replace", "{}", "--with", D, "--dry-run"], 0, "ode 2"),
+        (addresses(B), [*tool, "node", "replace", "{}", "--with", D, "--dry-run"], 0, f"[{B}]:7401 4 0"),
         (addresses(B), [*tool, "node", "zone", "{}", "z", "--dry-run", "--json"], 0, '"node":2'),
         (addresses(B), [*tool, "node", "address", 2, "{}", "--dry-run"], 0, f"to tcp://[{B}]:7401"),
         (addresses(B), [*tool, "shrink", "{}", "--dry-run"], 1, "would have only 2"),

@@ -153,7 +153,7 @@ def machines_join(cluster):
     cluster.kill_tool_when(lambda: cluster.count("4a", "event=numbered"), *add)
     cluster.stop("4a")
     cluster.boot("4a", host_ports=ports)
-    assert "on the host machine4" in cluster.tool(*add)
+    assert "Done in" in cluster.tool(*add)
     nodes = cluster.listed()
     assert [nodes[n]["address"] for n in (7, 8)] == [cluster.address("4a"), cluster.address("4b")], nodes
     assert len(nodes) == 8 and all(row["replicas"] > 0 for row in nodes.values()), nodes
@@ -198,7 +198,7 @@ def clones_are_refused(cluster):
     assert "1 node has the initial configuration" in text, text
     add = ["node", "add", "--yes", "--nodes", cluster.address("1a")]
     assert "have the same storage id" in cluster.tool(*add, cluster.address("2a"), expect=1)
-    assert "is in the cluster" in cluster.tool(*add, cluster.name(1))
+    assert "are in the cluster" in cluster.tool(*add, cluster.name(1))
 
 
 def an_empty_cluster_is_made_anew(cluster):

@@ -23,6 +23,7 @@ load("//tests:defs.bzl", "torc_unit_test")
 torc_unit_test(
     name = "json_test",
     deps = [
+        "//admin/change/grow",
         "//admin/change/rebalance",
         "//admin/change/shards",
         "//admin/cli",

@@ -5,11 +5,10 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/change/grow/commands.h"
 #include "admin/change/rebalance/explain.h"
 #include "admin/change/rebalance/move_compare.h"
 #include "admin/change/rebalance/move_list.h"
-#include "admin/change/rebalance/rebalance.h"
-#include "admin/change/rebalance/ring_plan.h"
 #include "admin/configure/settings/upgrade.h"
 #include "admin/change/shards/shard.h"
 #include "admin/inspect/status/inspect.h"

@@ -48,11 +48,12 @@ Test(cluster_order_codec, the_map_keeps_every_field_from_its_level_on)
 Test(cluster_order_codec, numbers_out_of_range_are_refused)
 {
     struct cluster_order read;
-    Torc__Wire__Order message = cluster_order_message(&order);
+    Torc__Wire__Order message = cluster_order_message(&order, &(Torc__Wire__ShardWish){0});
     const struct {
         uint32_t *field, wrong;
     } cases[] = {{&message.number, 0},
-                 {&message.kind, 4},
+                 {&message.kind, CLUSTER_ORDER_REBALANCE}, /* It names no node. */
+                 {&message.kind, 7},
                  {&message.state, 6},
                  {&message.by, 3},
                  {&message.step, CLUSTER_STEP_END},
@@ -67,4 +68,34 @@ Test(cluster_order_codec, numbers_out_of_range_are_refused)
         cr_assert_not(cluster_order_read(&message, &read), "case %zu", i);
         *cases[i].field = right;
     }
+}
+
+Test(cluster_order_codec, an_order_of_one_step_keeps_its_wish_from_its_level_on)
+{
+    struct cluster_map map;
+    const struct cluster_shard_wish wish = {.command = 1,
+                                            .weight_count = 1,
+                                            .weighted = {2},
+                                            .weights = {3},
+                                            .chooses = true,
+                                            .replicas = 4,
+                                            .consensus = CLUSTER_CONSENSUS_RAFT,
+                                            .force = true,
+                                            .removed = 5};
+    simple_map_init(&map, 3, 2, 4);
+    map.version = 2;
+    map.order = (struct cluster_order){
+        .kind = CLUSTER_ORDER_REBALANCE, .wish = wish, .number = 1, .state = CLUSTER_ORDER_RUNNING};
+    Torc__Wire__Map *message = simple_map_message(&map);
+    cr_assert_eq(cluster_map_read(message, &map), TORC_OK);
+#define SAME(field) (map.order.wish.field == wish.field)
+    cr_assert(SAME(command) && SAME(weight_count) && SAME(weighted[0]) && SAME(weights[0]) &&
+              SAME(chooses) && SAME(replicas) && SAME(consensus) && SAME(force) && SAME(removed));
+    message->order->shard_wish->weights[0] = CLUSTER_WEIGHT_MAX + 1;
+    cr_assert_eq(cluster_map_read(message, &map), TORC_MALFORMED);
+    message->order->shard_wish->weights[0] = 1;
+    message->feature_level = CLUSTER_LEVEL_SAFE - 1;
+    cr_assert_eq(cluster_map_read(message, &map), TORC_MALFORMED);
+    torc__wire__map__free_unpacked(message, NULL);
+    cluster_map_fini(&map);
 }

@@ -7,3 +7,12 @@ torc_unit_test(
         "//tests/lib:simple_map",
     ],
 )
+
+torc_unit_test(
+    name = "rebalance_test",
+    deps = [
+        "//admin/change/grow",
+        "//admin/change/rebalance",
+        "//tests/unit/admin:mock",
+    ],
+)

@@ -45,7 +45,9 @@ Test(joiners, only_a_replacement_may_take_the_address_of_a_member)
     joiners.discovery.found[0].node.storage.bytes[0] = 5;
     cr_assert_eq(admin_joiners_check(&joiners, &map), 1);
     cr_assert_not_null(strstr(admin_said(), "torc-admin replace 4 --with"), "%s", admin_said());
-    joiners.replaces = member.id;
+    static struct cluster_order leavers;
+    cr_assert(cluster_order_set_role(&leavers, member.id, CLUSTER_ROLE_DEAD));
+    joiners.leavers = &leavers;
     cr_assert_eq(admin_joiners_check(&joiners, &map), 0);
 }
 

@@ -35,10 +35,8 @@ static void expect(struct admin_preview preview, size_t moves, const char *repli
     json_decref(plan);
 }
 
-Test(admin_preview, a_new_node_gets_a_share_or_a_place_or_nothing)
+Test(admin_preview, a_new_node_stays_empty)
 {
-    expect((struct admin_preview){.joiners = &joiners, .gives_shares = true}, 3, "3333");
-    expect((struct admin_preview){.joiners = &joiners, .emptied = 2}, 4, "4044");
     expect((struct admin_preview){.joiners = &joiners}, 0, "4440");
 }
 

@@ -4,6 +4,7 @@
 #include <criterion/redirect.h>
 #include <string.h>
 
+#include "admin/change/nodes/guard.h"
 #include "lib/base/version.h"
 #include "tests/lib/simple_map.h"
 
@@ -27,11 +28,20 @@ static void end(FILE *out, const char *wanted)
     cr_assert(wanted == NULL ? said[0] == '\0' : strstr(said, wanted) != NULL, "%s", said);
 }
 
+static void warn_of_successor(struct cluster_map_node node)
+{
+    struct cluster_map later;
+    admin_guard_map_without(&map, 3 /* leaver */, &later);
+    cluster_map_add_node(&later, &node);
+    admin_rule_warn(&map, &later);
+    cluster_map_fini(&later);
+}
+
 Test(admin_rule, a_successor_in_the_same_zone_needs_no_warning)
 {
     cr_redirect_stderr();
     FILE *out = begin("xyz");
-    admin_rule_warn(out, &map, 3, &(struct cluster_map_node){.id = 4, .zone = "z"});
+    warn_of_successor((struct cluster_map_node){.id = 4, .zone = "z"});
     admin_rule_advise(out, &map);
     end(out, NULL);
     fflush(stderr);
@@ -43,7 +53,7 @@ Test(admin_rule, the_loss_of_a_zone_is_announced)
     char warned[256] = "";
     cr_redirect_stderr();
     FILE *out = begin("xyz");
-    admin_rule_warn(out, &map, 3, &(struct cluster_map_node){.id = 4, .zone = "y"});
+    warn_of_successor((struct cluster_map_node){.id = 4, .zone = "y"});
     fclose(out);
     cluster_map_fini(&map);
     fflush(stderr);

@@ -12,23 +12,7 @@ load("//tests:defs.bzl", "torc_unit_test")
     for name in [
         "explain_test",
         "move_compare_test",
-    ]
-]
-
-[
-    torc_unit_test(
-        name = name,
-        deps = [
-            "//admin/change/rebalance",
-            "//tests/unit/admin:mock",
-        ],
-    )
-    for name in [
         "move_list_test",
-        "order_test",
-        "rebalance_test",
-        "ring_plan_test",
-        "watch_test",
     ]
 ]
 
@@ -43,8 +27,6 @@ load("//tests:defs.bzl", "torc_unit_test")
         "oversized_test",
         "pace_test",
         "past_moves_test",
-        "plan_amounts_test",
         "plan_test",
-        "time_left_test",
     ]
 ]

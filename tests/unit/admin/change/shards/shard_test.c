@@ -1,9 +1,13 @@
-#include "admin/change/shards/shard.h"
+/*
+ * The mock has no leader that takes steps. So it has the previous release's level, at which the command takes them.
+ */
+#include "admin/change/grow/commands.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/change/shards/shard.h"
 #include "admin/cli/report.h"
 #include "lib/base/version.h"
 #include "ring/cluster/map.h"
@@ -45,7 +49,7 @@ static void shard_fill(uint32_t id)
         replica_list[id][i] = &replicas[id][i];
         reported_list[i][id] = replica;
         replicas[id][i].node = i + 1;
-        replicas[id][i].voter = 1;
+        replicas[id][i].voter = replicas[id][i].used = 1;
         replicas[id][i].id = replica->replica = id * NODES + i + 1;
         replica->group = id;
         replica->trouble = no_text;
@@ -99,7 +103,7 @@ static void set_up(void)
     map.cluster = (ProtobufCBinaryData){WIRE_ID_SIZE, cluster_id.bytes};
     map.version = 5;
     map.read_mode = CONSENSUS_READ_QUORUM;
-    map.feature_level = TORC_LEVEL_MAX;
+    map.feature_level = CLUSTER_LEVEL_SAFE - 1;
     map.nodes = node_list;
     map.n_nodes = NODES;
     map.groups = group_list;
@@ -142,16 +146,6 @@ Test(shard, readiness_needs_all_replicas, .init = set_up)
     cr_assert_str_not_empty(admin_shard_lack(looked(), 3).text);
 }
 
-/* A shard that owns a vnode, or may still get one, is not removed. */
-Test(shard, a_needed_shard_is_kept, .init = set_up)
-{
-    cr_assert_str_empty(admin_shard_needed(looked(), 2).text);
-    owners[3] = 2;
-    cr_assert_not_null(strstr(admin_shard_needed(looked(), 2).text, "move list"));
-    targets[3] = 2;
-    cr_assert_not_null(strstr(admin_shard_needed(looked(), 2).text, "rebalance --weight 2=0"));
-}
-
 /* ---- The commands ---- */
 
 /* Changes that the commands asked for, and how the nodes react. */
@@ -167,6 +161,13 @@ struct changes {
     uint64_t gone_at_ms;
 };
 
+static void publish(void)
+{
+    map.version++;
+    for (uint32_t i = 0; i < NODES; i++)
+        replies[i].map_version = map.version;
+}
+
 static void remove_last(struct changes *changes, uint32_t id)
 {
     changes->removed = id;
@@ -180,6 +181,7 @@ static void remove_last(struct changes *changes, uint32_t id)
 
 static void place(struct changes *changes, const Torc__Wire__Place *asked)
 {
+    publish();
     if (asked->change_case == TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP) {
         remove_last(changes, asked->remove_group->id);
         return;
@@ -205,6 +207,7 @@ static void answer(void *context, const struct mock_request *request)
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
     if (changes->gone_at_ms != 0 && admin_now_ms() >= changes->gone_at_ms) {
         changes->gone_at_ms = 0;
+        publish();
         map.n_groups--;
     }
     if (request->type == WIRE_TYPE_REQUEST) { /* The command asks for the size of a shard. */
@@ -286,6 +289,20 @@ Test(shard, add_checks_before_it_asks, .init = set_up, .timeout = 60)
     cr_assert_eq(changes.added, 0);
 }
 
+/* A shard that owns a vnode, or may still get one, is not removed. */
+Test(shard, a_needed_shard_is_kept, .init = set_up, .timeout = 60)
+{
+    struct changes changes = {.answer = TORC_OK};
+    owners[3] = 2;
+    orders[3] = 2;
+    cr_assert_eq(run(admin_shard_remove_main, &changes, "2"), 1);
+    cr_assert_not_null(strstr(admin_said(), "move list"), "%s", admin_said());
+    targets[3] = 2;
+    cr_assert_eq(run(admin_shard_remove_main, &changes, "2"), 1);
+    cr_assert_not_null(strstr(admin_said(), "rebalance --weight 2=0"), "%s", admin_said());
+    cr_assert_eq(changes.removed, 0);
+}
+
 /* A shard without vnodes is removed. A second removal has nothing to do. */
 Test(shard, remove_removes_once, .init = set_up, .timeout = 60)
 {
@@ -309,7 +326,7 @@ Test(shard, remove_waits_until_the_shard_has_gone, .init = set_up, .timeout = 60
     cr_assert_eq(run(admin_shard_remove_main, &changes, "2 --yes --detach"), 0);
     cr_assert_eq(changes.removed, 2);
     changes.removed = 0;
-    cr_assert_eq(run(admin_shard_remove_main, &changes, "2 --yes --timeout 1"), 1);
+    cr_assert_eq(run(admin_shard_remove_main, &changes, "2 --yes --timeout 1"), 3);
     cr_assert_eq(map.n_groups, GROUPS);
     changes.gone_at_ms = admin_now_ms() + 500;
     cr_assert_eq(run(admin_shard_remove_main, &changes, "2"), 0);

@@ -129,17 +129,3 @@ Test(cluster_disks, room_breaks_no_rule_but_may_leave_one_broken)
     cluster.disks[4].free = 200 * GIB;
     cr_assert(cluster_disks_plan_repair(&cluster.facts, steps, 2) == 2 && steps[1].node == 5);
 }
-
-/* By numbers node 5 gets three of the four shards. */
-Test(cluster_disks, a_new_node_gets_no_more_than_fits)
-{
-    struct cluster_replacement steps[5];
-    size_t left_out;
-    weighed_fini(&cluster);
-    weighed_init(&cluster, 5, 3, 4);
-    for (uint32_t g = 1; g <= 4; g++)
-        cluster.shards[g].bytes = 40 * GIB;
-    cr_assert(cluster_disks_plan_share(&cluster.facts, 5, steps, &left_out) == 3 && left_out == 0);
-    weighed_set_disk(&cluster, 5, 100 * GIB);
-    cr_assert(cluster_disks_plan_share(&cluster.facts, 5, steps, &left_out) == 1 && left_out == 2);
-}

@@ -304,7 +304,7 @@ Test(node_balancer, the_leader_carries_an_order_out_and_tells_what_it_waits_for)
                                        .nodes = {1},
                                        .roles = {CLUSTER_ROLE_JOINS},
                                        .shards = 4};
-    Torc__Wire__Order message = cluster_order_message(&wish);
+    Torc__Wire__Order message = cluster_order_message(&wish, &(Torc__Wire__ShardWish){0});
     moves.paused = true;
     pause.change_case = TORC__WIRE__PLACE__CHANGE_SET_MOVES;
     pause.set_moves = &moves;
@@ -347,7 +347,7 @@ Test(node_balancer, an_order_ends_although_the_leader_cannot_reach_a_node)
                                        .nodes = {1},
                                        .roles = {CLUSTER_ROLE_JOINS},
                                        .shards = 4};
-    Torc__Wire__Order message = cluster_order_message(&wish);
+    Torc__Wire__Order message = cluster_order_message(&wish, &(Torc__Wire__ShardWish){0});
     change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE;
     change.give = &message;
     give.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER;

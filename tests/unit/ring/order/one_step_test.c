@@ -1,0 +1,293 @@
+/*
+ * The orders of one step, and the orders for single nodes, from their wish to their end.
+ */
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "ring/cluster/change.h"
+#include "ring/cluster/order_change.h"
+#include "ring/cluster/order_codec.h"
+#include "tests/unit/ring/order/rig.h"
+
+#define GIB (UINT64_C(1) << 30)
+
+static struct order_plan plan;
+static const char *text;
+
+static void end(void)
+{
+    order_plan_clear(&plan);
+    rig_fini();
+}
+
+TestSuite(order_one_step, .fini = end);
+
+static enum torc_status send_order(struct cluster_order order)
+{
+    Torc__Wire__ShardWish part;
+    Torc__Wire__Order message = cluster_order_message(&order, &part);
+    Torc__Wire__ChangeOrder change = {.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE,
+                                      .give = &message};
+    const Torc__Wire__Place place = {.change_case = TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER,
+                                     .change_order = &change};
+    return cluster_change_apply(&rig.map, &place, &text);
+}
+
+static struct cluster_order order_of(enum cluster_order_kind kind, struct cluster_shard_wish wish)
+{
+    static uint64_t commands;
+    wish.command = ++commands;
+    return (struct cluster_order){.kind = kind, .wish = wish};
+}
+
+static struct cluster_order addition(uint32_t count, struct cluster_shard_wish wish)
+{
+    struct cluster_order order = order_of(CLUSTER_ORDER_ADD_SHARDS, wish);
+    order.shards = rig.map.group_count - 1 + count;
+    order.first_new_shard = rig.map.next_group;
+    return order;
+}
+
+/* With the shard 0, no weight is named. */
+static struct cluster_order rebalance(enum cluster_measure by, uint32_t shard, uint32_t weight)
+{
+    struct cluster_order order = order_of(
+        CLUSTER_ORDER_REBALANCE, (struct cluster_shard_wish){.weight_count = shard != 0,
+                                                             .weighted = {shard},
+                                                             .weights = {weight},
+                                                             .chooses = by != CLUSTER_BY_VNODES});
+    order.by = by;
+    return order;
+}
+
+static struct cluster_order removal(uint32_t shard)
+{
+    return order_of(CLUSTER_ORDER_REMOVE_SHARD, (struct cluster_shard_wish){.removed = shard});
+}
+
+/* Gives the order, and makes its changes. No data moves yet. */
+static void begin(struct cluster_order order)
+{
+    cr_assert_eq(send_order(order), TORC_OK, "%s", text);
+    while (cluster_order_is_exclusive(&rig.map.order))
+        cr_assert(rig_step(), "%s", rig.verdict.text);
+}
+
+static void finish(void)
+{
+    cr_assert(rig_run_to(CLUSTER_STEP_END), "%s", rig.verdict.text);
+}
+
+static void run(struct cluster_order order)
+{
+    cr_assert_eq(send_order(order), TORC_OK, "%s", text);
+    finish();
+}
+
+static enum torc_status preview(struct cluster_order wish)
+{
+    struct cluster_order order = {0};
+    struct order_facts facts = rig_facts();
+    cr_assert_eq(cluster_order_give(&order, &rig.map, &wish, &text), TORC_OK);
+    facts.order = &order;
+    return order_plan_preview(&facts, &plan);
+}
+
+static uint32_t planned_for(uint32_t shard)
+{
+    uint32_t count = 0;
+    for (uint32_t v = 0; v < 1U << rig.map.vnode_bits; v++)
+        count += plan.later.targets[v] == shard;
+    return count;
+}
+
+static const struct cluster_decision *last_decision(void)
+{
+    return &rig.map.balancing.decisions[rig.map.balancing.decision_count - 1];
+}
+
+/* Each order does only its own part, also while a node is down. */
+Test(order_one_step, a_shard_is_added_filled_emptied_and_removed)
+{
+    rig_init((struct rig_shape){4, 1, 3, 6});
+    rig_set_liveness(8, CLUSTER_SILENT);
+    const uint32_t replicas = rig_replicas_on(4);
+    run(addition(1, (struct cluster_shard_wish){.consensus = CLUSTER_CONSENSUS_RAFT}));
+    cr_assert(rig.map.groups[4].consensus == CLUSTER_CONSENSUS_RAFT && rig.copied == 0);
+    run(rebalance(CLUSTER_BY_VNODES, 0, 0));
+    cr_assert(rig_vnodes_of(4) == 16 && rig.copied == 16 * MIB && !rig.map.balancing.is_chosen);
+    cr_assert(last_decision()->cause == CLUSTER_CAUSE_OPERATOR &&
+              last_decision()->bytes == 16 * MIB);
+    cr_assert_eq(preview(removal(4)), TORC_CONDITION);
+    run(rebalance(CLUSTER_BY_VNODES, 4, 0));
+    cr_assert(rig_vnodes_of(4) == 0 && !rig.map.groups[4].has_weight);
+    begin(removal(4));
+    cr_assert_eq(rig_cancel(), TORC_CONDITION);
+    finish();
+    cr_assert(rig.map.group_count == 4 && rig_replicas_on(4) == replicas);
+}
+
+Test(order_one_step, a_lost_majority_holds_up_only_a_plan_that_needs_figures)
+{
+    rig_init((struct rig_shape){5, 1, 3, 6});
+    rig_set_liveness(8 | 16, CLUSTER_SILENT);
+    begin(addition(1, (struct cluster_shard_wish){0}));
+    begin(rebalance(CLUSTER_BY_VNODES, 0, 0));
+    cr_assert_eq(send_order(rebalance(CLUSTER_BY_SIZE, 0, 0)), TORC_OK);
+    cr_assert(!rig_step() && rig.verdict.wait == ORDER_WAIT_MAJORITY);
+}
+
+/* The previous release would refuse these orders, so no replica may take them at its level. */
+Test(order_one_step, the_new_orders_need_their_level)
+{
+    rig_init((struct rig_shape){4, 1, 3, 6});
+    struct cluster_order leave = rig_order_of((struct rig_wish){.leaves = 8});
+    leave.kind = CLUSTER_ORDER_REPLACE;
+    rig.map.feature_level = CLUSTER_LEVEL_SAFE - 1;
+    cr_assert_eq(send_order(rebalance(CLUSTER_BY_VNODES, 0, 0)), TORC_INVALID);
+    cr_assert_eq(send_order(leave), TORC_INVALID);
+    cr_assert_eq(rig.map.order.number, 0);
+}
+
+/* A message that is sent again adds nothing, and another command with the same plan fails. */
+Test(order_one_step, a_shard_is_added_once)
+{
+    rig_init((struct rig_shape){3, 1, 3, 6});
+    const struct cluster_order first = addition(2, (struct cluster_shard_wish){0}),
+                               second = addition(2, (struct cluster_shard_wish){0});
+    cr_assert_eq(send_order(first), TORC_OK);
+    cr_assert_eq(send_order(second), TORC_CONDITION);
+    cr_assert(rig_step());
+    rig_work(0); /* A new leader plans the second shard. */
+    cr_assert_eq(send_order(first), TORC_OK);
+    finish();
+    cr_assert_eq(send_order(first), TORC_OK);
+    cr_assert_eq(send_order(second), TORC_STALE);
+    cr_assert(rig.map.group_count == 6 && rig.map.order.number == 1);
+}
+
+Test(order_one_step, it_gives_way_after_its_step_and_to_a_repair_at_once)
+{
+    rig_init((struct rig_shape){5, 1, 3, 6});
+    cr_assert_eq(send_order(rebalance(CLUSTER_BY_VNODES, 1, 2)), TORC_OK);
+    cr_assert_eq(rig_give((struct rig_wish){.leaves = 8}), TORC_CONDITION);
+    cr_assert(rig_step());
+    begin(addition(1, (struct cluster_shard_wish){0}));
+    finish();
+    cr_assert_eq(rig_vnodes_of(1), 32);
+    cr_assert_eq(send_order(rebalance(CLUSTER_BY_VNODES, 0, 0)), TORC_OK);
+    cr_assert_eq(rig_give((struct rig_wish){.dead = 16}), TORC_OK);
+    cr_assert_eq(rig.map.order.kind, CLUSTER_ORDER_SHRINK);
+    cr_assert_eq(send_order(rebalance(CLUSTER_BY_VNODES, 0, 0)), TORC_CONDITION);
+}
+
+Test(order_one_step, a_cancel_removes_new_shards_and_leaves_vnodes_where_they_are)
+{
+    rig_init((struct rig_shape){3, 1, 2, 6});
+    begin(addition(2, (struct cluster_shard_wish){0}));
+    cr_assert_eq(rig_cancel(), TORC_OK);
+    finish();
+    cr_assert(rig.map.group_count == 3 && rig.map.order.state == CLUSTER_ORDER_CANCELLED);
+    begin(rebalance(CLUSTER_BY_VNODES, 1, 0));
+    rig_work(5);
+    cr_assert_eq(rig_cancel(), TORC_OK);
+    finish();
+    rig_work(UINT32_MAX);
+    cr_assert(rig_vnodes_of(1) == 27 && last_decision()->cause == CLUSTER_CAUSE_CANCEL);
+}
+
+/* Two nodes of one host get a new shard only with `force`, and so does a disk without room. */
+Test(order_one_step, new_shards_keep_the_rule_unless_they_are_forced)
+{
+    rig_init((struct rig_shape){3, 2, 3, 6});
+    rig_set_liveness(4, CLUSTER_SILENT);
+    cr_assert_eq(preview(addition(1, (struct cluster_shard_wish){0})), TORC_CONDITION);
+    cr_assert_not_null(strstr(plan.refusal, "--force"));
+    cr_assert_eq(preview(addition(1, (struct cluster_shard_wish){.replicas = 5, .force = true})),
+                 TORC_CONDITION);
+    cr_assert_not_null(strstr(plan.refusal, "--replicas"));
+    cr_assert_eq(preview(addition(1, (struct cluster_shard_wish){.force = true})), TORC_OK);
+    cr_assert(plan.is_crowded && plan.roomless == 0);
+    rig_set_liveness(4, CLUSTER_ALIVE);
+    rig.nodes[5].disk.free = 0;
+    cr_assert_eq(preview(addition(1, (struct cluster_shard_wish){.force = true})), TORC_OK);
+    cr_assert(!plan.is_crowded && plan.roomless == 0);
+    rig.nodes[6].disk.free = 0;
+    cr_assert_eq(preview(addition(1, (struct cluster_shard_wish){0})), TORC_CONDITION);
+    cr_assert_eq(preview(addition(1, (struct cluster_shard_wish){.force = true})), TORC_OK);
+    cr_assert_geq(plan.roomless, 5);
+}
+
+/* A shard that is being emptied gets no vnodes, unless the order gives it a weight. */
+Test(order_one_step, a_shard_that_is_emptied_gets_nothing)
+{
+    rig_init((struct rig_shape){3, 1, 2, 6});
+    begin(rebalance(CLUSTER_BY_VNODES, 2, 0));
+    cr_assert_eq(preview(rebalance(CLUSTER_BY_VNODES, 0, 0)), TORC_OK);
+    cr_assert(planned_for(2) == 0 && !plan.vnodes.is_due);
+    cr_assert_eq(preview(rebalance(CLUSTER_BY_VNODES, 2, 1)), TORC_OK);
+    cr_assert_eq(planned_for(2), 32);
+    cr_assert_eq(preview(rebalance(CLUSTER_BY_VNODES, 1, 0)), TORC_INVALID);
+}
+
+/* A later order has the weights that the map keeps, and changes only those that it names. */
+Test(order_one_step, the_choice_of_the_map_holds)
+{
+    rig_init((struct rig_shape){3, 1, 3, 6});
+    run(rebalance(CLUSTER_BY_SIZE, 2, 2));
+    cr_assert(rig_vnodes_of(2) == 32 && rig.map.balancing.by == CLUSTER_BY_SIZE);
+    cr_assert_eq(preview(rebalance(CLUSTER_BY_SIZE, 2, 2)), TORC_OK);
+    cr_assert_not(plan.vnodes.is_due);
+    run(rebalance(CLUSTER_BY_SIZE, 3, 5));
+    cr_assert(cluster_map_weight(&rig.map.groups[2]) == 2 &&
+              cluster_map_weight(&rig.map.groups[3]) == 5);
+}
+
+/* Moves that were ordered for another measure are given up if the plan needs none of them. */
+Test(order_one_step, useless_moves_are_given_up)
+{
+    rig_init((struct rig_shape){3, 1, 2, 6});
+    for (uint32_t v = 0; v < 64; v++) {
+        rig.map.owners[v] = 1 + v % 2;
+        rig.map.targets[v] = v < 48 ? 2 - v % 2 : 1;
+    }
+    cr_assert_eq(preview(rebalance(CLUSTER_BY_SIZE, 0, 0)), TORC_OK);
+    cr_assert_arr_eq(plan.later.targets, rig.map.owners, 64 * sizeof(uint32_t));
+}
+
+/* A shard gets only what its disks have room for, and one that cannot be emptied is no plan. Two nodes that report
+ * the same disk must not both count on all of its free space. */
+Test(order_one_step, the_disks_limit_a_rebalance)
+{
+    rig_init((struct rig_shape){3, 2, 2, 6});
+    for (uint32_t v = 0; v < 64; v++) {
+        rig.map.owners[v] = rig.map.targets[v] = 1;
+        rig_vnodes[v].usage.bytes = GIB;
+    }
+    for (uint32_t disks = 2; disks > 0; disks--) {
+        for (uint32_t node = 1; node <= 2; node++)
+            rig.nodes[node].disk =
+                (struct cluster_disk){.size = 100 * GIB, .free = 21 * GIB, .id = node % disks};
+        cr_assert_eq(preview(rebalance(CLUSTER_BY_SIZE, 0, 0)), TORC_OK);
+        cr_assert(planned_for(2) == 10 * disks && plan.vnodes.balance.lacks_room, "%u",
+                  planned_for(2));
+    }
+    cr_assert_eq(preview(rebalance(CLUSTER_BY_SIZE, 1, 0)), TORC_CONDITION);
+}
+
+/* A REPLACE in which nodes only join, or only leave, moves replicas and nothing else. */
+Test(order_one_step, single_nodes_join_and_leave_without_a_change_of_shards)
+{
+    rig_init((struct rig_shape){3, 1, 3, 6});
+    struct cluster_order order = rig_order_of((struct rig_wish){.joins = rig_add_machine(1)});
+    order.kind = CLUSTER_ORDER_REPLACE;
+    run(order);
+    cr_assert_str_eq(cluster_order_name(&rig.map.order), "node add");
+    cr_assert(rig_replicas_on(4) == 3 && rig.map.group_count == 4);
+    order = rig_order_of((struct rig_wish){.leaves = 1});
+    order.kind = CLUSTER_ORDER_REPLACE;
+    run(order);
+    cr_assert_str_eq(cluster_order_name(&rig.map.order), "node remove");
+    cr_assert(rig.map.node_count == 3 && rig.map.group_count == 4);
+    cr_assert(!rig.map.order.has_set_targets && !rig.map.balancing.is_chosen);
+}

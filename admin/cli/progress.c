@@ -17,11 +17,9 @@ void admin_progress_start(struct admin_progress *progress, FILE *out, const char
     progress->terminal = isatty(fileno(out)) == 1;
 }
 
-/* Returns "25%  250 of 1,000 keys", or "750 keys left". */
+/* Returns "25%  250 of 1,000 keys". */
 static struct admin_text counts_text(const struct admin_progress *progress, uint64_t done)
 {
-    if (progress->counts_down)
-        return admin_text("%s %s left", admin_count(progress->total - done).text, progress->unit);
     return admin_text("%3u%%  %s of %s %s", (unsigned)(done * 100 / progress->total),
                       admin_count(done).text, admin_count(progress->total).text, progress->unit);
 }
@@ -41,8 +39,6 @@ static void draw(struct admin_progress *progress, uint64_t done)
     bar[BAR_WIDTH] = '\0';
     uint64_t left_ms =
         rate > 0 ? (uint64_t)((double)(progress->total - done) * 1000 / rate) : UINT64_MAX;
-    if (left_ms < progress->left_ms_min)
-        left_ms = progress->left_ms_min;
     if (left_ms != UINT64_MAX)
         left = admin_duration(left_ms);
     else

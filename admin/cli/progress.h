@@ -17,12 +17,6 @@ struct admin_progress {
     uint64_t total;
     uint64_t start_ms, shown_ms;
     struct admin_speed speed;
-    /* The caller may set this if it knows that a part of the task takes longer than the speed of the
-     * whole suggests. UINT64_MAX: the time left is unknown. */
-    uint64_t left_ms_min;
-    /* Prints how much is left, without a percentage. For a task of which a part was done before the
-     * start. */
-    bool counts_down;
     bool terminal;
     bool drawn; /* The bar is on the current line. */
 };

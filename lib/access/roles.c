@@ -54,7 +54,8 @@ static struct right relay_right(const Torc__Wire__Relay *relay, struct base_byte
     bool notifies = (submits && payload.size == 0) ||
                     ((submits || relay->step == TORC__WIRE__RELAY__STEP__PUBLISH) &&
                      wire_relay_batch_has_only_events(payload));
-    return notifies ? (struct right){CLIENT | ROUTER | ADMIN, "write"} : (struct right){ROUTER | ADMIN, "publish or subscribe"};
+    return notifies ? (struct right){CLIENT | ROUTER | ADMIN, "write"}
+                    : (struct right){ROUTER | ADMIN, "publish or subscribe"};
 }
 
 /* A forged report of a standby or an import could hide that it has stopped. `verify` pauses single replicas. */

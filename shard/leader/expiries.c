@@ -1,6 +1,5 @@
 #include "shard/leader/expiries.h"
 
-#include "lib/base/mutant.h"
 #include "lib/wire/keyspace.h"
 #include "lib/wire/publisher.h"
 #include "shard/machine/expiry/removal.h"
@@ -70,8 +69,7 @@ void shard_expiries_follow(struct shard_expiries *expiries, const struct consens
 void shard_expiries_applying(struct shard_expiries *expiries, const struct shard_apply *apply)
 {
     bool is_own = apply->barrier.node == expiries->generation.node &&
-                  apply->barrier.incarnation == expiries->generation.incarnation &&
-                  (expiries->leads || !TORC_MUTANT(EXPIRY_LEFT_TO_SUCCESSOR));
+                  apply->barrier.incarnation == expiries->generation.incarnation;
     expiries->is_replaced = base_generation_compare(apply->barrier, expiries->generation) > 0;
     struct base_builder *list =
         apply->slot == expiries->ticket_slot ? &expiries->removed : &expiries->met;

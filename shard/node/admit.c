@@ -23,7 +23,8 @@ static void send_denial(struct shard_node *node, uint64_t route,
         node_send(&node->core, 0, route, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
         return;
     }
-    if (envelope->type == WIRE_TYPE_RELAY && wire_body_read(node->arena, envelope, &body) == TORC_OK &&
+    if (envelope->type == WIRE_TYPE_RELAY &&
+        wire_body_read(node->arena, envelope, &body) == TORC_OK &&
         ((const Torc__Wire__Relay *)body)->submit != NULL) {
         Torc__Wire__Relay relay = TORC__WIRE__RELAY__INIT;
         Torc__Wire__Sequenced answer = TORC__WIRE__SEQUENCED__INIT;

@@ -1,5 +1,5 @@
 /*
- * What all commands that give an order share: their options, --watch, and the result of --json.
+ * All commands that give an order share these parts: their options, --watch, and the result of --json.
  */
 #include <string.h>
 

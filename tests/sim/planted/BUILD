@@ -79,6 +79,7 @@ WRAPPED_ELSEWHERE = [
     "shard_databases_update",
     "shard_discard_note",
     "shard_draft_resize",
+    "shard_expiries_applying",
     "shard_expiry_clock",
     "shard_group_read",
     "shard_index_put",

@@ -5,11 +5,13 @@
 #include "lib/collection/commands/call.h"
 #include "shard/group/turn.h"
 #include "shard/leader/clock.h"
+#include "shard/leader/expiries.h"
 #include "shard/leader/reservations.h"
 #include "shard/leader/service_int.h"
 #include "shard/machine/memory/drafts.h"
 #include "shard/machine/requests/requests_int.h"
 #include "shard/machine/machine.h"
+#include "shard/machine/rows/changes.h"
 #include "shard/machine/rows/pages.h"
 #include "shard/machine/rows/split_rows.h"
 #include "shard/machine/memory/records.h"
@@ -18,6 +20,15 @@
 #include "tests/sim/planted/wrap.h"
 
 /* ---- The leader ---- */
+
+WRAP(shard_expiries_applying);
+void wrapped_shard_expiries_applying(struct shard_expiries *expiries,
+                                     const struct shard_apply *apply)
+{
+    real_shard_expiries_applying(expiries, apply);
+    if (TORC_MUTANT(EXPIRY_LEFT_TO_SUCCESSOR) && !expiries->leads)
+        shard_machine_note_expiries(expiries->machine, NULL);
+}
 
 /* The leader's gate alone keeps the rate up, so the bug of the routers' windows opens the gate too. */
 WRAP(service_gate_takes);

@@ -48,21 +48,6 @@ Test(progress, a_bar_on_a_terminal)
     free(text);
 }
 
-/* A task that somebody began earlier is not shown as 0 %: the text says only how much is left. */
-Test(progress, the_rest_of_a_task)
-{
-    char *text;
-    size_t size;
-    FILE *out = open_memstream(&text, &size);
-    struct admin_progress progress = {
-        .out = out, .label = "moving", .unit = "vnodes", .total = 2000, .counts_down = true};
-    admin_progress_show(&progress, 500);
-    fclose(out);
-    cr_assert_eq(strncmp(text, "moving 1,500 vnodes left  ", 26), 0, "%s", text);
-    cr_assert_null(strchr(text, '%'), "%s", text);
-    free(text);
-}
-
 /* A task without steps has no percentage, so it draws no bar. */
 Test(progress, an_empty_task_shows_nothing)
 {

@@ -73,9 +73,9 @@ static const char all_checkers[] =
     "orders room routes scan snapshots pieces spread sums survival trimming words work "
     "points pages queues trees types wakes stages backup walks cursors bulk staleness tracking "
     "goodput rebound unknown debt reader deleter copy outcomes "
-    "served prompt flapping verdict readiness kept repaired "
+    "served prompt flapping verdict readiness kept repaired pubsub "
     "bank expiring flushes hot indexes journal listing model progress ranges recover serial skew "
-    "rounds swaps watch fields removal levels migrations pubsub";
+    "rounds swaps watch fields removal levels migrations";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {

@@ -82,8 +82,9 @@ struct node_pubsub *node_pubsub_new(struct node_core *node)
         .relay = &pubsub->relay,
         .send = send_to,
         .context = pubsub,
-        .prng =
-            base_prng_seeded(config->seed + ((uint64_t)config->id << 40) + config->incarnation)};
+        /* Tickets name their session by its id. The factor keeps a seed made of the same numbers from cancelling them. */
+        .prng = base_prng_seeded(config->seed * UINT64_C(0xD1342543DE82EF95) +
+                                 ((uint64_t)config->id << 32) + config->incarnation)};
     shard_sequencer_clear(&pubsub->sequencer);
     return pubsub;
 }

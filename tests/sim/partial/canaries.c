@@ -34,6 +34,8 @@ static const struct {
     [CANARY_SUBSCRIBE] = {"SUBSCRIBE", "HELLO 3\r\nSUBSCRIBE", CANARY_PUBLISH},
 };
 
+static constexpr uint32_t NO_CONNECTION = UINT32_MAX;
+
 static bool is_listener(const struct canary *canary)
 {
     return canary->kind >= CANARY_TRACKING;
@@ -66,9 +68,17 @@ static uint32_t tag_of(const struct sim *sim, uint32_t group)
     }
 }
 
-static void canary_open(struct sim *sim, enum canary_kind kind, uint32_t router, uint32_t group)
+static void canary_connect(struct sim *sim, struct canary *canary)
 {
     static const struct router_peer peer = {"127.0.0.1:1027", "127.0.0.1:7379"};
+    struct sim_router *router = &sim->routers[canary->router];
+    sim_router_on_event(sim, router);
+    if (router_connection_opened(router->whole, &peer, &canary->connection) != TORC_OK)
+        sim_fail(sim, "setup", "router %u has no place for a canary", canary->router + 1);
+}
+
+static void canary_open(struct sim *sim, enum canary_kind kind, uint32_t router, uint32_t group)
+{
     struct canary *canary = &sim->canaries->list[sim->canaries->count++];
     *canary = (struct canary){
         .kind = kind,
@@ -77,9 +87,7 @@ static void canary_open(struct sim *sim, enum canary_kind kind, uint32_t router,
         .waits_since_us = BASE_NEVER};
     snprintf(canary->name, sizeof(canary->name), "%s on router %u for group %u", kinds[kind].name,
              router + 1, group);
-    sim_router_on_event(sim, &sim->routers[router]);
-    if (router_connection_opened(sim->routers[router].whole, &peer, &canary->connection) != TORC_OK)
-        sim_fail(sim, "setup", "router %u has no place for a canary", router + 1);
+    canary_connect(sim, canary);
     for (struct canary *at = sim->canaries->list; is_listener(canary) && at < canary; at++) {
         if (at->kind == kinds[kind].source && at->router != router && at->groups[0] == group)
             at->listener = canary;
@@ -187,6 +195,8 @@ static void canary_send(struct sim *sim, struct canary *canary)
 {
     struct sim_router *router = &sim->routers[canary->router];
     struct base_builder out = base_builder_empty(sim->allocator);
+    if (canary->connection == NO_CONNECTION)
+        canary_connect(sim, canary);
     command_write(sim, canary, &out);
     canary->next_us = BASE_NEVER;
     canary->asked_us = sim->now_us;
@@ -286,6 +296,12 @@ bool canaries_act(struct sim *sim, struct sim_router *router, const struct route
     while (canary->router != router->index || canary->connection != action->connection) {
         canary++;
         TORC_ASSERT(canary < sim->canaries->list + sim->canaries->count);
+    }
+    /* A subscriber that may have missed a message is closed. It connects again, and its wait goes on. */
+    if (action->type == ROUTER_CLOSE && canary->kind == CANARY_SUBSCRIBE) {
+        canary->connection = NO_CONNECTION;
+        canary->next_us = sim->now_us;
+        return false;
     }
     if (action->type == ROUTER_CLOSE)
         sim_fail(sim, "resp", "the router closes the connection of %s", canary->name);

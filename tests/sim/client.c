@@ -117,14 +117,28 @@ void client_begin(struct sim *sim, struct sim_client *client, struct sim_task *t
     sim_trace(sim, "ask", client->index, task->key, task->op.type, task->op.value.size);
 }
 
+/* A courier joins the operations of one client on one key into one request, whose wait it extends as a whole. */
+static void joining_note(const struct sim *sim, struct sim_client *client, struct sim_task *task)
+{
+    const uint64_t join_us = 1000ull * sim->options.request_timeout_ms / 8;
+    for (struct sim_task *at = client->tasks; at < client->tasks + SIM_TASKS_MAX; at++) {
+        if (at->busy && at->key == task->key && at->asked_us + join_us >= task->asked_us) {
+            at->is_in_write |= wire_op_writes(task->op.type);
+            task->is_in_write |= wire_op_writes(at->op.type);
+        }
+    }
+}
+
 static void ask(struct sim *sim, struct sim_client *client, struct sim_task *task)
 {
     struct sim_router *router = &sim->routers[client->router];
     client_begin(sim, client, task);
-    if (router->is_whole)
+    if (router->is_whole) {
         resp_client_ask(sim, client->stream, task, 1);
-    else
-        sim_router_add(sim, router, task);
+        return;
+    }
+    joining_note(sim, client, task);
+    sim_router_add(sim, router, task);
 }
 
 static bool is_rushing(const struct sim *sim)

@@ -10,6 +10,7 @@ enum {
     TERM_WAIT_MS = TERM_MS + TERM_MS / 10, /* The clocks of two nodes may differ in their rates. */
     CONFIRM_MS = 250,
     HURRY_MS = 20,       /* The same for a leader that has no state yet. */
+    ELECTION_MS = 500,   /* For so long, a sequencer that stops waits to learn of a successor. */
     BYTES_PER_MS = 8000, /* The state is sent again after the time that its bytes may take. */
 };
 
@@ -462,7 +463,10 @@ bool node_pubsub_is_drained(const struct node_pubsub *pubsub)
     uint32_t leader = leader_node(pubsub);
     bool has_successor =
         is_in_term(pubsub) && pubsub->sequencer.count > 0 && leader != node->config.id;
-    return node->now_ms >= pubsub->stop_until_ms || pubsub->stop_until_ms == BASE_NEVER ||
-           (leader == 0 && node_find_replica(node, CLUSTER_PLACEMENT_GROUP) != NULL) ||
-           (!has_successor && wire_publisher_is_drained(node->publisher));
+    /* Just after a transfer this node knows no leader either. */
+    bool is_leaderless =
+        leader == 0 && node_find_replica(node, CLUSTER_PLACEMENT_GROUP) != NULL &&
+        node->now_ms + TERM_MS >= pubsub->stop_until_ms + (has_successor ? ELECTION_MS : 0);
+    return pubsub->stop_until_ms == BASE_NEVER || node->now_ms >= pubsub->stop_until_ms ||
+           is_leaderless || (!has_successor && wire_publisher_is_drained(node->publisher));
 }

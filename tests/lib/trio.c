@@ -350,9 +350,11 @@ static void deliver(struct trio *trio, const struct trio_message *message)
     enum torc_status status =
         shard_node_receive(to->node, message->from == 0 ? trio->caller : NULL, message->route,
                            message->on_dealer, &envelope, trio->now_ms);
-    TORC_ASSERT(
-        status == TORC_OK || status == TORC_STALE || status == TORC_FOREIGN ||
-        (status == TORC_DENIED && (message->from == 0 || envelope.type == WIRE_TYPE_FORWARD)));
+    /* A node that awaits its upgrade confirms no sequencer. */
+    bool may_deny = message->from == 0 || envelope.type == WIRE_TYPE_FORWARD ||
+                    envelope.type == WIRE_TYPE_RELAY;
+    TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_FOREIGN ||
+                (status == TORC_DENIED && may_deny));
 }
 
 static bool has_snapshot_payload(struct base_bytes message)

@@ -28,7 +28,8 @@ Test(traffic, grows_no_faster_than_the_design_allows)
     expect_operations_scale(few.get, many.get);
     /* Heartbeats depend on a node's replicas alone. Each further node costs one small pulse a second. */
     cr_expect_gt(few.idle.messages, 0);
-    EXPECT_AT_MOST(few.idle.messages, 100);
+    /* The sequencer renews its term with two voters four times a second, and a router its session twice. */
+    EXPECT_AT_MOST(few.idle.messages, 100 + 2.0 * (2 * 4 + 2) / FEW);
     EXPECT_AT_MOST(many.idle.messages, 1.2 * few.idle.messages + (MANY - FEW));
     EXPECT_AT_MOST(many.idle.bytes, 1.2 * few.idle.bytes + 128 * (MANY - FEW));
 }

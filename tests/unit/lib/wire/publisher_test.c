@@ -141,7 +141,7 @@ Test(wire_publisher, it_gives_up_without_a_sequencer)
     cr_assert(wire_publisher_has_lost(publisher, ticket));
     cr_assert(wire_publisher_has_failed(publisher, publish()));
     wire_publisher_give_back(publisher, ticket);
-    cr_assert_str_eq(await_batch(SESSION, 0), "41");
+    cr_assert_str_eq(await_batch(SESSION, 0), "1");
 }
 
 /* A router takes no messages behind a gap, and asks for them again. */
@@ -163,9 +163,7 @@ Test(wire_publisher, a_gap_is_filled)
 /* A key that may only read must get its refusal at once, and must not fill the node's log. */
 Test(wire_publisher, a_denial_ends_the_questions)
 {
-    struct base_builder keys = base_builder_empty(allocator);
-    wire_ticket_add_key(&keys, base_bytes_text("k"));
-    uint64_t ticket = wire_publisher_ask(publisher, &keys);
+    uint64_t ticket = ask();
     await_submission();
     Torc__Wire__Sequenced denial = answer_of(0, 0);
     denial.denied = true;

@@ -102,5 +102,6 @@ Test(router_messages, a_key_from_a_counter_holds_nobody_up)
         cr_assert_str_eq(first->outputs[0], ":0\r\n");
         cr_assert_str_eq(first->outputs[1], ":0\r\n");
         cr_assert_str_eq(second->outputs[0], ":0\r\n");
+        first->outputs[0][0] = first->outputs[1][0] = second->outputs[0][0] = '\0';
     }
 }

@@ -231,7 +231,7 @@ static void request_done(struct libtorc_client *client, struct libtorc_call *cal
         libtorc_list_append(&client->done, call);
 }
 
-/* A call cannot wait beyond its deadline. If it has taken effect, its events then follow the reply. */
+/* A call cannot wait beyond its deadline. Later messages could then overtake its events, so it must not report success. */
 static void publishing_turn(struct libtorc_client *client)
 {
     struct wire_publisher *publisher = router_relay_publisher(client->relay);
@@ -241,8 +241,15 @@ static void publishing_turn(struct libtorc_client *client)
     for (struct libtorc_call *call; (call = libtorc_list_take(&waiting)) != NULL;) {
         bool is_late =
             client->closing || call->deadline_us <= router_courier_now_us(client->courier);
-        if (call->reply != NULL && (is_late || wire_publisher_has_ended(publisher, call->mark))) {
+        if (call->reply != NULL && wire_publisher_has_ended(publisher, call->mark)) {
             libtorc_list_append(&client->done, call);
+        } else if (call->reply != NULL && is_late) {
+            torc_reply_free(call->reply);
+            call->reply = NULL;
+            finish(client, call,
+                   libtorc_reply_failed(
+                       TORC_OUTCOME_UNKNOWN, client->closing ? TORC_CLOSED : TORC_UNKNOWN,
+                       "the leader of shard 0 has not confirmed its notifications"));
         } else if (is_late) {
             wire_publisher_give_back(publisher, call->ticket);
             finish(client, call,

@@ -10,7 +10,6 @@ enum {
     TERM_WAIT_MS = TERM_MS + TERM_MS / 10, /* The clocks of two nodes may differ in their rates. */
     CONFIRM_MS = 250,
     HURRY_MS = 20,       /* The same for a leader that has no state yet. */
-    ELECTION_MS = 500,   /* For so long, a sequencer that stops waits to learn of a successor. */
     BYTES_PER_MS = 8000, /* The state is sent again after the time that its bytes may take. */
 };
 
@@ -448,7 +447,8 @@ uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
 
 void node_pubsub_clock_stood(struct node_pubsub *pubsub)
 {
-    pubsub->term_until_ms = pubsub->confirmed_ms = 0;
+    /* It asks at once, since it cannot hand its state over without a term. */
+    pubsub->term_until_ms = pubsub->confirmed_ms = pubsub->ask_at_ms = 0;
     memset(pubsub->voters, 0, sizeof(pubsub->voters));
 }
 
@@ -463,10 +463,7 @@ bool node_pubsub_is_drained(const struct node_pubsub *pubsub)
     uint32_t leader = leader_node(pubsub);
     bool has_successor =
         is_in_term(pubsub) && pubsub->sequencer.count > 0 && leader != node->config.id;
-    /* Just after a transfer this node knows no leader either. */
-    bool is_leaderless =
-        leader == 0 && node_find_replica(node, CLUSTER_PLACEMENT_GROUP) != NULL &&
-        node->now_ms + TERM_MS >= pubsub->stop_until_ms + (has_successor ? ELECTION_MS : 0);
+    bool is_leaderless = leader == 0 && node_find_replica(node, CLUSTER_PLACEMENT_GROUP) != NULL;
     return pubsub->stop_until_ms == BASE_NEVER || node->now_ms >= pubsub->stop_until_ms ||
            is_leaderless || (!has_successor && wire_publisher_is_drained(node->publisher));
 }

@@ -48,7 +48,7 @@ static const char *fail_reason(struct router_courier *courier, const struct rout
 {
     if (courier->choice.stopped || courier->awaits_upgrade)
         return router_courier_trouble(courier);
-    if (request->saves_time && request->deadline_us > courier->now_us &&
+    if (request->saves_time && !request->in_doubt && request->deadline_us > courier->now_us &&
         router_request_is_held_back(request))
         return router_overload_reasons[ROUTER_OVERLOAD_PACED];
     switch (request->state) {

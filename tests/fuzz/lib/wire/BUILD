@@ -113,7 +113,7 @@ torc_planted_bugs_test(
     name = "relay_bugs_test",
     bugs = {
         "size": "s/if (size > rest->size /if (size > rest->size + 8 /",
-        "rest": "s/return batch.size == 0;/return true;/",
+        "rest": "s/return messages.size == 0;/return true;/",
     },
     core = "//lib/wire:relay.c",
     corpus = ":relay_corpus",

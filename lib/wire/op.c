@@ -154,6 +154,8 @@ static bool op_fits(const struct wire_op *op)
     int shape = rows[op->type].shape;
     if (wire_op_is_small(op) && (wire_op_answers_value(op) || wire_op_offset(op) > 0))
         shape |= WIRE_OP_SMALL;
+    if (wire_op_can_expire_later(op->type))
+        shape |= WIRE_OP_EXPIRES_LATER;
     if ((unsigned)op->condition > WIRE_IF_EXPIRY_EARLIER || (shape & IF(op->condition)) == 0)
         return false;
     if ((unsigned)op->expiry_mode > WIRE_EXPIRY_ABSOLUTE || (shape & MODE(op->expiry_mode)) == 0)
@@ -391,7 +393,7 @@ bool wire_request_fits_level(const struct wire_request *request, uint32_t level)
         bool tells_wait = op.type == WIRE_OP_LISTEN && (op.a | op.b) != 0;
         uint32_t needed = wire_op_is_small(&op) || wire_op_is_range(&op) ||
                                   wire_op_moves_pages(&op) || wire_op_pushes_popped(&op) ||
-                                  tells_wait
+                                  wire_op_expires_later(&op) || tells_wait
                               ? CLUSTER_LEVEL_SAFE
                               : info_of(op.type)->level;
         if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */

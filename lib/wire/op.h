@@ -181,6 +181,9 @@ enum wire_op_flags {
     /* CALL_WRITE, from level 24 on: an LPUSH or RPUSH without words, as the second operation of its request. It pushes the
      * element that the first one has popped. If it cannot, the shard refuses the whole request as too costly. */
     WIRE_OP_PUSHES_POPPED = 32,
+    /* PUT, EXPIRE, SET_RANGES, STORE, from level 24 on: an expiry that has passed on the way becomes the next millisecond.
+     * So the key is stored, and its removal publishes `expired`. */
+    WIRE_OP_EXPIRES_LATER = 32,
     /* SCAN, COUNT, CLEAR: all databases. SCAN then gives whole keys (lib/base/key.h), not just names. */
     WIRE_OP_ALL_DATABASES = 32,
     /* COUNT with a cover: the result's bytes begin with the set of databases whose keys the walk has passed. */
@@ -277,6 +280,17 @@ static inline bool wire_op_moves_pages(const struct wire_op *op)
     return (op->type == WIRE_OP_DELETE || op->type == WIRE_OP_STORE ||
             op->type == WIRE_OP_STORE_ADD) &&
            (op->flags & WIRE_OP_MOVES_PAGES) != 0;
+}
+
+static inline bool wire_op_can_expire_later(enum wire_op_type type)
+{
+    return type == WIRE_OP_PUT || type == WIRE_OP_EXPIRE || type == WIRE_OP_SET_RANGES ||
+           type == WIRE_OP_STORE || type == WIRE_OP_STORE_ADD;
+}
+
+static inline bool wire_op_expires_later(const struct wire_op *op)
+{
+    return (op->flags & WIRE_OP_EXPIRES_LATER) != 0 && wire_op_can_expire_later(op->type);
 }
 
 static inline bool wire_op_pushes_popped(const struct wire_op *op)

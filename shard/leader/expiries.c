@@ -98,6 +98,11 @@ static uint64_t list_publish(struct shard_expiries *expiries, struct base_builde
     return mark;
 }
 
+static uint64_t mark_awaited(const struct shard_expiries *expiries, uint64_t mark)
+{
+    return mark != 0 && !wire_publisher_has_ended(expiries->publisher, mark) ? mark : 0;
+}
+
 uint64_t shard_expiries_publish(struct shard_expiries *expiries)
 {
     enum { OF_WRITES = WIRE_KEYSPACE_BY_KEY - 1 - WIRE_KEYSPACE_EXPIRED };
@@ -110,7 +115,14 @@ uint64_t shard_expiries_publish(struct shard_expiries *expiries)
     if (expiries->ticket_slot != 0 &&
         (applied >= expiries->ticket_slot || expiries->last_slot == 0))
         ticket_give_back(expiries);
-    return mark != 0 && wire_keyspace_is_on(expiries->map->keyspace_events, OF_WRITES) ? mark : 0;
+    if (mark != 0 && wire_keyspace_is_on(expiries->map->keyspace_events, OF_WRITES))
+        expiries->met_mark = mark;
+    return mark_awaited(expiries, expiries->met_mark);
+}
+
+bool shard_expiries_hold_votes(const struct shard_expiries *expiries)
+{
+    return mark_awaited(expiries, expiries->votes_mark) != 0;
 }
 
 /* ---- Answers ---- */

@@ -5,8 +5,8 @@
  * Each entry lies behind the barrier of one leader. That leader's node publishes the entry's expiries when it has
  * applied them, even if it has ceased to lead by then. So each event is published once, however the leaders change.
  *
- * A removal holds a ticket on its keys. A write that meets an expired key first may hold that ticket itself, so its
- * answer waits until the event is out. Otherwise `expired` could follow the write's own event, when the key lives again.
+ * A removal holds a ticket on its keys. A write that meets an expired key first may hold that ticket itself, so
+ * answers and votes wait until the event is out. Otherwise `expired` could follow the write's own event, when the key lives again.
  */
 #ifndef TORC_SHARD_LEADER_EXPIRIES_H
 #define TORC_SHARD_LEADER_EXPIRIES_H
@@ -28,6 +28,8 @@ struct shard_expiries {
     /* The expiries of applied entries, as in struct wire_report: those of the removal with the ticket, and all others. */
     struct base_builder removed, met;
     struct base_builder held; /* The answers that wait. */
+    uint64_t met_mark;        /* The last event of `met`. */
+    uint64_t votes_mark; /* The owner sets it to the mark for which a prepared attempt must wait. */
 
     struct base_generation generation; /* The last one at which this replica has led. */
     uint64_t last_slot;                /* Its last entry. 0: all of its entries are published. */
@@ -54,6 +56,7 @@ void shard_expiries_applying(struct shard_expiries *expiries, const struct shard
 /* Call it when the applied changes are written. Returns the mark for which their answers must wait, or 0. */
 uint64_t shard_expiries_publish(struct shard_expiries *expiries);
 
+bool shard_expiries_hold_votes(const struct shard_expiries *expiries);
 /* Keeps a copy of the answer until the events up to the mark are out. */
 void shard_expiries_hold(struct shard_expiries *expiries, uint64_t mark,
                          const struct shard_outcome *answered);

@@ -652,6 +652,8 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
             service_recover_applied(service, outcome.number);
         else if (outcome.kind != SHARD_PART_FINISHED)
             shard_transactions_applied(service->txns, &outcome);
+        if (outcome.kind == SHARD_TXN_PREPARE && mark != 0)
+            service->expiries.votes_mark = mark;
         bool unlocks = outcome.kind == SHARD_TXN_END || outcome.kind == SHARD_TXN_COMMIT ||
                        outcome.kind == SHARD_PART_FINISHED;
         if (unlocks)
@@ -699,7 +701,8 @@ bool shard_service_awaits_rows(const struct shard_service *service)
 {
     return service->reads_parked > 0 || service->fetch.awaited != NULL ||
            service->walks.count > 0 || shard_moves_await_rows(service->moves) ||
-           shard_remover_is_searching(&service->upkeep.remover) || service->expiries.held.size > 0;
+           shard_remover_is_searching(&service->upkeep.remover) ||
+           service->expiries.held.size > 0 || shard_expiries_hold_votes(&service->expiries);
 }
 
 /* ---- Other leaders, and status ---- */

@@ -300,6 +300,14 @@ static void begin_to_act(struct shard_service *service, uint64_t now_ms)
     shard_transactions_lead(service->txns, now_ms);
 }
 
+/* Votes leave only in this turn, which may have to wait for the events of expired keys. */
+static uint64_t txns_wake_at(const struct shard_service *service)
+{
+    return shard_expiries_hold_votes(&service->expiries)
+               ? BASE_NEVER
+               : shard_transactions_wake_at(service->txns);
+}
+
 static void lead_parts(struct shard_service *service, const struct shard_clocks *clocks,
                        struct shard_turn *turn)
 {
@@ -320,7 +328,7 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
         shard_upkeep_turn(&service->upkeep, service_next_stamp(service, clocks, turn->now_ms),
                           &sink);
     shard_transactions_delayed(service->txns, turn->delay);
-    if (shard_transactions_wake_at(service->txns) > turn->now_ms)
+    if (txns_wake_at(service) > turn->now_ms)
         return;
     bool wanted_all = shard_transactions_want_all(service->txns, turn->now_ms);
     shard_transactions_turn(service->txns, turn->now_ms, &sink);
@@ -375,7 +383,7 @@ bool shard_service_has_work(const struct shard_service *service)
     shard_group_info(service->group, &info);
     bool reads = service->reads_again > 0 && !shard_upkeep_is_waiting(&service->upkeep);
     bool begins = service->leadership.stage == SHARD_ADMITS;
-    bool txns = shard_transactions_wake_at(service->txns) == 0;
+    bool txns = txns_wake_at(service) == 0;
     bool unblocks = service->unlocked && service_locks_are_awaited(service);
     bool moves = moves_are_due(service, 0 /* ms */);
     return shard_service_leads(service) &&
@@ -428,8 +436,7 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
     if (service->reads_deferred > 0 && service->walks.count < SERVICE_WALKS_MAX &&
         service->walks.at_ms < wake_at)
         wake_at = service->walks.at_ms + 1;
-    if (shard_transactions_wake_at(service->txns) < wake_at)
-        wake_at = shard_transactions_wake_at(service->txns);
+    wake_at = base_earlier(wake_at, txns_wake_at(service));
     if (service->waiters.pass_at_ms < wake_at)
         wake_at = service->waiters.pass_at_ms;
     if (shard_reservations_wake_at(service->reservations) < wake_at)

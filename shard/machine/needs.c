@@ -80,13 +80,14 @@ static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
     if (needs->is_missing && named.stored.version == 0 && kind == WIRE_KIND_KEY &&
         value_op_use(op) == VALUE_USE_BYTES)
         shard_split_guess(needs, named.state_key);
-    if (!wire_op_writes(op->type))
+    bool is_expired = shard_expired(named.due_ms, needs->clock); /* A prepare removes it. */
+    if (!wire_op_writes(op->type) && !is_expired)
         return;
     shard_sums_expect(needs->machine->sums,
                       ring_vnode(named.token, needs->machine->config.vnode_bits));
     shard_needs_index(needs, &named, named.due_ms);
     shard_needs_index(needs, &named, new_expiry_ms(needs, op));
-    if (op->type == WIRE_OP_DELETE && named.stored.version != 0)
+    if (is_expired || (op->type == WIRE_OP_DELETE && named.stored.version != 0))
         shard_needs_deletion_rows(needs, &named);
 }
 

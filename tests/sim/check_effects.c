@@ -183,14 +183,14 @@ static void note_three_phases(struct sim *sim, uint32_t group, const struct wire
 }
 
 static void note_request(struct sim *sim, uint32_t group, const struct wire_request *request,
-                         uint64_t clock, struct ledger_proposal *proposal)
+                         struct ledger_proposal *proposal)
 {
     struct txn_entry_prepare prepare;
     struct txn_entry_commit commit;
     struct wire_request part;
     struct wire_op op;
     rounds_note_proposed(sim, group, request);
-    messages_note_proposed(sim, group, request, clock);
+    messages_note_proposed(sim, group, request);
     if (wire_request_is_of_round(request))
         return;
     if ((request->flags & WIRE_REQUEST_INTERNAL) == 0) {
@@ -204,7 +204,6 @@ static void note_request(struct sim *sim, uint32_t group, const struct wire_requ
             wire_request_read(prepare.request, &no_limits, &part) == TORC_OK) {
             note_additions(sim, &part, client_of(&prepare.age), prepare.age.number);
             note_locks(sim, &part);
-            messages_note_proposed(sim, group, &part, clock);
         }
         if ((op.type == WIRE_OP_TXN_COMMIT || op.type == WIRE_OP_TXN_DECIDE) &&
             txn_entry_commit_read(op.value, &commit) == TORC_OK)
@@ -251,7 +250,7 @@ void check_effects_proposed(struct sim *sim, const struct store_record *record,
             sim_fail(sim, "codec", "group %u: a request beyond the limits is proposed",
                      record->group);
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
-        note_request(sim, record->group, &request, entry.clock, proposal);
+        note_request(sim, record->group, &request, proposal);
         if ((request.flags & WIRE_REQUEST_INTERNAL) != 0)
             note_internal(sim, record->group, &request, proposal);
         has_writes |= (request.flags & WIRE_REQUEST_INTERNAL) == 0;

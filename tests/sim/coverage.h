@@ -309,7 +309,6 @@ enum sim_need {
     X(arrivals_judged, SIM_OF_MESSAGES)                                                            \
     X(events_delivered, SIM_OF_MESSAGES)                                                           \
     X(expiries_delivered, SIM_OF_MESSAGES)                                                         \
-    X(keys_expired_before_commit, false) /* They have had no `expired`. */                         \
     X(library_events, SIM_OF_MESSAGES)                                                             \
     X(unanswered_commits_judged, SIM_OF_MESSAGES) /* They have taken effect. */                    \
     X(subscribers_closed, SIM_OF_MESSAGES)                                                         \

@@ -7,7 +7,10 @@
 
 void router_commit_add(struct router_commit *commit, const struct wire_op *op)
 {
-    router_ops_append(commit->ops, op);
+    struct wire_op own = *op;
+    if (commit->expires_later && wire_op_can_expire_later(op->type))
+        own.flags |= WIRE_OP_EXPIRES_LATER;
+    router_ops_append(commit->ops, &own);
     commit->op_count++;
 }
 

@@ -15,6 +15,7 @@
 #include "router/transaction/run/pool.h"
 #include "router/transaction/commit/staging.h"
 #include "router/transaction/run/predictor.h"
+#include "router/transaction/state/events.h"
 
 enum {
     READS_MAX = 1024, /* Under way at once. */
@@ -466,6 +467,7 @@ void router_optimistic_commit(struct router_batch *batch)
 {
     struct router_commit commit = {.ops = ops_of(batch),
                                    .adding_flags = router_batch_adding_flags(batch),
+                                   .expires_later = router_events_of_expiry(batch->router),
                                    .pages_size_max = SIZE_MAX};
     TORC_ASSERT(batch->phase == ROUTER_PHASE_COMMITTING);
     checks_add(batch, &commit);

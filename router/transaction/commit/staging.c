@@ -7,6 +7,7 @@
 #include "lib/base/mutant.h"
 #include "ring/token.h"
 #include "router/transaction/commit/commit.h"
+#include "router/transaction/state/events.h"
 
 enum {
     /* A shard applies a part in one piece, which should take a few milliseconds. */
@@ -241,6 +242,7 @@ static struct router_commit part_begin(struct router_staging *staging, struct st
 {
     struct router_commit commit = {.ops = &stage->ops,
                                    .adding_flags = router_batch_adding_flags(staging->batch),
+                                   .expires_later = router_events_of_expiry(staging->batch->router),
                                    .cursor = stage->cursor};
     if (stage->part_count == 0)
         key_write(staging, key, stage->key);

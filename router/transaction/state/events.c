@@ -110,6 +110,12 @@ static bool reads_keys(const struct router_command *command)
            (command->first_key != 0 || command->keys_of != NULL);
 }
 
+bool router_events_of_expiry(const struct router *router)
+{
+    return router_keyspace_wants(router, WIRE_KEYSPACE_EXPIRED) &&
+           router_relay_is_sequenced(router->relay);
+}
+
 bool router_events_wanted(const struct router *router, const struct router_command *command)
 {
     if (!router_keyspace_wants(router, UINT32_MAX))

@@ -12,6 +12,8 @@
 
 /* Whether the command may have an event that is on. */
 bool router_events_wanted(const struct router *router, const struct router_command *command);
+/* Whether the shards publish the event `expired` in the order of the messages. */
+bool router_events_of_expiry(const struct router *router);
 /* Whether a command that overwrites a key must first read whether the key exists. */
 bool router_events_need_old_key(const struct router *router, const struct router_command *command);
 

@@ -9,6 +9,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         "//shard/machine:__pkg__",
+        "//shard/machine/txn:__pkg__",
         "//tests/unit/shard:__pkg__",
     ],
     deps = [

@@ -41,6 +41,14 @@ bool shard_removal_is_blocked(const struct shard_machine *machine, uint64_t toke
     return true;
 }
 
+static void row_expire(struct shard_run *run, uint64_t token, struct base_bytes key,
+                       const struct shard_row *row)
+{
+    struct shard_discard discard = shard_discard_note(run, token, row);
+    shard_row_expire(run, token, key, row);
+    shard_discard_end(run, &discard, true /* is_replaced */);
+}
+
 static enum torc_status removal_run(struct shard_run *run, const struct shard_index_row *item)
 {
     unsigned vnode_bits = run->machine->config.vnode_bits;
@@ -71,9 +79,7 @@ static enum torc_status removal_run(struct shard_run *run, const struct shard_in
         /* The version does not matter, or a hash that clients keep writing would never get its turn. */
         status = shard_fields_remove(run, item->key, token, &row);
     } else if ((!row.live && row.stored_version == item->version) || TORC_MUTANT(REMOVAL_BLIND)) {
-        struct shard_discard discard = shard_discard_note(run, token, &row);
-        shard_row_expire(run, token, item->key, &row);
-        shard_discard_end(run, &discard, true /* is_replaced */);
+        row_expire(run, token, item->key, &row);
     }
     shard_row_release(&row);
     return status;
@@ -110,4 +116,32 @@ enum torc_status shard_removal_run(struct shard_run *run, const struct wire_op *
     keys->removed += keys_load - keys->load;
     garbage->removed += garbage_load - garbage->load;
     return status;
+}
+
+enum torc_status shard_removal_run_before(struct shard_run *run, const struct wire_request *request)
+{
+    struct shard_machine *machine = run->machine;
+    unsigned vnode_bits = machine->config.vnode_bits;
+    struct wire_op op;
+    if (machine->state.level < CLUSTER_LEVEL_SAFE || !shard_index_may_have_rows(machine) ||
+        shard_removals_are_off(machine, SHARD_REMOVAL_KEYS))
+        return TORC_OK;
+    run->clock = machine->state.clock;
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
+        enum wire_op_kind kind = wire_op_info(op.type)->kind;
+        if (kind != WIRE_KIND_KEY && kind != WIRE_KIND_PAGES)
+            continue;
+        uint64_t token = ring_token(op.key, vnode_bits);
+        struct shard_row row;
+        if (!shard_vnode_owned(machine, ring_vnode(token, vnode_bits)) ||
+            shard_removal_is_blocked(machine, token, op.key, &(enum shard_blocker){0}))
+            continue;
+        enum torc_status status = shard_row_read_for(run, token, op.key, VALUE_USE_HEAD, &row);
+        if (status != TORC_OK)
+            return status;
+        if (row.stored && !row.live && row.flushed == 0)
+            row_expire(run, token, op.key, &row);
+        shard_row_release(&row);
+    }
+    return TORC_OK;
 }

@@ -18,6 +18,10 @@ bool shard_removal_is_blocked(const struct shard_machine *machine, uint64_t toke
 /* REMOVE_EXPIRED. */
 shard_fits_function shard_removal_fits;
 shard_run_function shard_removal_run;
+/* Removes the expired keys of a request that is about to be prepared. Its commit would find them too late: the client
+ * may have its answer by then, and `expired` would follow the transaction's own events. TORC_OK, TORC_DAMAGED. */
+enum torc_status shard_removal_run_before(struct shard_run *run,
+                                          const struct wire_request *request) TORC_MUST_CHECK;
 
 /* ---- removal.c ---- */
 

@@ -600,7 +600,7 @@ static void store_run(struct shard_run *run, const struct wire_op *op, uint64_t 
     run->machine->work += op->value.size;
     /* Pages that have left their old key need an owner, and further parts may still change them. So expiry must free
      * them. A row's expiry lies after its version. */
-    if (is_past && wire_op_moves_pages(op)) {
+    if (is_past && (wire_op_moves_pages(op) || wire_op_expires_later(op))) {
         expiry_ms = base_hlc_to_ms(run->clock) + 1;
         is_past = false;
     }

@@ -79,6 +79,13 @@ static uint8_t *row_room(void *context, size_t size)
 static void row_put(void *context, struct base_bytes key, const struct value_change *change)
 {
     struct key_run *at = context;
+    struct value_change later;
+    if (wire_op_expires_later(at->op) && shard_expired(change->expiry_ms, at->run->clock) &&
+        !shard_settings_keep_expired(&at->run->machine->settings)) {
+        later = *change;
+        later.expiry_ms = base_hlc_to_ms(at->run->clock) + 1;
+        change = &later;
+    }
     at->is_replaced = change->kind != VALUE_CHANGE_EXPIRY;
     if (change->kind == VALUE_CHANGE_WHOLE)
         shard_row_put(at->run, at->token, key, at->old, change->expiry_ms, change->size);
@@ -136,7 +143,9 @@ enum torc_status shard_key_op_run(struct shard_run *run, const struct wire_op *o
                               .context = &at,
                               .clock = run->clock,
                               .value_size_max = run->machine->settings.limits.value_size_max,
-                              .keeps_expired = shard_settings_keep_expired(&run->machine->settings),
+                              .keeps_expired =
+                                  shard_settings_keep_expired(&run->machine->settings) ||
+                                  wire_op_expires_later(op),
                               .values_left = run->values_left};
     if (op->type == WIRE_OP_PUT && must_read_old_row(run, token) && value_op_is_blind(&value, op) &&
         row_get(&at, op->key, VALUE_USE_HEAD, &(struct value_row){0}) != VALUE_OK)

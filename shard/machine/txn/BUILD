@@ -14,6 +14,7 @@ cc_library(
     deps = [
         "//lib/base",
         "//lib/wire:op",
+        "//shard/machine/expiry",
         "//shard/machine/format",
         "//shard/machine/locks",
         "//shard/machine/requests",

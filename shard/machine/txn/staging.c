@@ -2,6 +2,7 @@
  * Applies the parts of long transactions (shard/machine/locks/stages.h): prepares them, and finishes them one by one.
  */
 #include "lib/base/mutant.h"
+#include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/txn/txn_int.h"
 
 /* Limits for all stages of a group together. Replicas apply entries by them, so other ones need a new
@@ -104,6 +105,8 @@ static enum torc_status part_prepare(struct shard_run *run, const struct wire_re
     const struct shard_stage *stage =
         shard_stage_find(run->machine, shard_first_op(stored, &(struct wire_request){0}).key);
     shard_rows_settle(run);
+    if (shard_removal_run_before(run, stored) != TORC_OK)
+        return TORC_DAMAGED;
     struct shard_run tentative = shard_tentative_begin(run);
     if (stage != NULL)
         tentative.stored_tree = (struct shard_pages){stage->tree_token, stage->tree_id};

@@ -1,6 +1,7 @@
 #include "shard/machine/txn/txn.h"
 
 #include "lib/base/mutant.h"
+#include "shard/machine/expiry/expiry_int.h"
 #include "shard/machine/state/settings.h"
 #include "shard/machine/txn/rounds_int.h"
 
@@ -161,6 +162,8 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
     request = shard_request_stored(machine, &request);
     enum shard_request_fate fate;
     struct base_bytes answer = {NULL, 0};
+    if (shard_removal_run_before(run, &request) != TORC_OK)
+        return TORC_DAMAGED;
     struct shard_run tentative = shard_tentative_begin(run);
     uint64_t since = machine->state.clock;
     bool own = entry->attempt.group == machine->config.group;

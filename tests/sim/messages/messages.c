@@ -420,25 +420,13 @@ static void removal_meet(struct sim *sim, uint32_t group)
                           .at_us = sim->now_us + 1, .type = SIM_MESSAGES, .place = group});
 }
 
-/* The staged operations of a long transaction run at a later time. */
-void messages_note_proposed(struct sim *sim, uint32_t group, const struct wire_request *request,
-                            uint64_t clock)
+void messages_note_proposed(struct sim *sim, uint32_t group, const struct wire_request *request)
 {
     static const char prefix[] = JOBS_KEY_PREFIX "mx";
-    struct wire_op op;
-    if (sim->messages == NULL)
-        return;
-    if ((request->flags & WIRE_REQUEST_INTERNAL) != 0) {
-        if (!shard_op_is_txn(request->ops.data[0]) &&
-            memmem(request->ops.data, request->ops.size, prefix, strlen(prefix)) != NULL)
-            removal_meet(sim, group);
-        return;
-    }
-    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
-        if (resp_begins(op.key, prefix) && op.expiry_mode == WIRE_EXPIRY_ABSOLUTE &&
-            (wire_request_is_staged(request) || op.b <= base_hlc_to_ms(clock)))
-            key_at(sim, number_in(op.key, strlen(prefix)))->has_late_commit = true;
-    }
+    if (sim->messages != NULL && (request->flags & WIRE_REQUEST_INTERNAL) != 0 &&
+        !shard_op_is_txn(request->ops.data[0]) &&
+        memmem(request->ops.data, request->ops.size, prefix, strlen(prefix)) != NULL)
+        removal_meet(sim, group);
 }
 
 /* ---- Subscribers ---- */

@@ -27,9 +27,8 @@ void messages_step(struct sim *sim, uint32_t group);
 bool messages_act(struct sim *sim, struct sim_router *router, const struct router_action *action);
 /* Takes a call of libtorc that has ended. False: it belongs to another client. */
 bool messages_hear(struct sim *sim, const struct libtorc_call *call);
-/* A leader proposes a request, or a part of one, in an entry with this clock. */
-void messages_note_proposed(struct sim *sim, uint32_t group, const struct wire_request *request,
-                            uint64_t clock);
+/* A leader proposes a request. */
+void messages_note_proposed(struct sim *sim, uint32_t group, const struct wire_request *request);
 /* Call it before the faults end. Time passes. */
 void messages_stop(struct sim *sim);
 /* Call it at rest: reads all keys, waits for the messages that are still due, and checks the record. Time passes. */

@@ -175,11 +175,7 @@ static void pair_read(struct sim *sim, struct record *record, uint32_t key, stru
                  is(value, "3") ? 2 : (uint32_t)(is(value, "2") || is(value, "21")));
 }
 
-/* The APPEND's reply tells whether it has met the live key. If not, its event may overtake the
- * `expired`: the answer may come from another shard or from the next leader, which do not wait for that.
- *
- * A router computes an expiry time before the commit. If that
- * time has passed when the commit arrives, the shard stores no key. So it removes none, and publishes no `expired`. */
+/* The APPEND's reply tells whether it has met the live key. */
 static void expiring_read(struct sim *sim, struct record *record, uint32_t number,
                           struct base_bytes value)
 {
@@ -191,7 +187,7 @@ static void expiring_read(struct sim *sim, struct record *record, uint32_t numbe
     if (key->events[RECORD_APPEND] != 0) {
         struct record_use *append =
             use_of(record, record->messages.list[key->events[RECORD_APPEND]].commit, number);
-        append->rank = append->size == 2 ? 2 : 3;
+        append->rank = append->size == 2 ? 2 : append->size == 1 ? 4 : 0;
     }
     if (set->effect == RECORD_MAYBE && set->heard + removal->heard != 0)
         set->effect = RECORD_YES;
@@ -199,9 +195,7 @@ static void expiring_read(struct sim *sim, struct record *record, uint32_t numbe
         event_settle(sim, record, number, RECORD_SET, 1);
         removal->effect = RECORD_NO;
     } else {
-        removal->effect =
-            set->effect == RECORD_YES && key->has_late_commit ? RECORD_MAYBE : set->effect;
-        sim->coverage->keys_expired_before_commit += key->has_late_commit && removal->heard == 0;
+        removal->effect = set->effect;
     }
 }
 

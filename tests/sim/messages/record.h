@@ -4,7 +4,7 @@
  *   order     A message that was published after another had replied arrives after it. So do the later messages of one
  *             connection. All subscribers get their common messages in the same order, and none twice.
  *   commits   Messages of commits with a common key arrive in the order of those commits. A message arrives only if its
- *             commit has taken effect, and only when that can be read. An `expired` follows the writes of the live key.
+ *             commit has taken effect, and only when that can be read. An `expired` follows the writes of the live key, and precedes those of the next one.
  *   delivery  A subscription gets each message that was published after its confirmation, unless the connection is
  *             closed or unsubscribes first. Planned work closes no subscriber.
  *
@@ -47,7 +47,6 @@ struct record_key {
     uint32_t commits[RECORD_USES_MAX], commit_count;
     uint32_t events[RECORD_EVENT_COUNT]; /* Messages. 0: the key has no such event. */
     bool is_read;                        /* Its final value is known. */
-    bool has_late_commit; /* A commit has reached the shard after the expiry time that it sets. */
 };
 
 struct record_use {

@@ -56,7 +56,7 @@ Test(shard_expiries, a_removal_waits_for_the_events_of_its_keys)
 {
     cr_assert(strstr(two_ask(listener, 0, "SUBSCRIBE __keyevent@0__:set"), "subscribe"));
     writer->loses_answers = true;
-    two_send(writer, 0, "SET k 1 PX 20");
+    two_send(writer, 0, "SET k 1 PX 1");
     two_run(100);
     cr_assert_str_empty(listener->outputs[0]);
     writer->loses_answers = false;
@@ -77,12 +77,17 @@ Test(shard_expiries, a_crash_closes_the_subscribers_of_events)
     cr_assert(listener->is_closed[0] && !listener->is_closed[1] && listener->is_closed[2]);
 }
 
+static void lead_beside_sequencer(const char *key)
+{
+    uint32_t group = trio_group_of(two_trio, key), sequencer = trio_leader(two_trio, 0);
+    if (trio_leader(two_trio, group) == sequencer)
+        trio_txn_lead(two_trio, group, sequencer % 3 + 1);
+}
+
 /* The removal waits for the ticket of the INCR, which has been held up. The shard's leader is slow to reach the sequencer. */
 Test(shard_expiries, a_write_that_meets_an_expired_key_comes_after_its_event)
 {
-    uint32_t group = trio_group_of(two_trio, "k"), sequencer = trio_leader(two_trio, 0);
-    if (trio_leader(two_trio, group) == sequencer)
-        trio_txn_lead(two_trio, group, sequencer % 3 + 1);
+    lead_beside_sequencer("k");
     cr_assert_str_eq(two_ask(writer, 0, "SET k 1 PX 100"), "+OK\r\n");
     cr_assert(strstr(two_ask(listener, 0, "SUBSCRIBE __keyevent@0__:incrby"), "subscribe"));
     trio_lose(two_trio, WIRE_TYPE_RELAY);
@@ -95,4 +100,33 @@ Test(shard_expiries, a_write_that_meets_an_expired_key_comes_after_its_event)
     const char *expired = strstr(listener->outputs[0], ":expired"),
                *added = strstr(listener->outputs[0], ":incrby");
     cr_assert(expired != NULL && added > expired, "%s", listener->outputs[0]);
+}
+
+/* Only the coordinator's commit comes before the answer. So each of the keys takes its turn as the expired one. */
+Test(shard_expiries, a_write_to_several_shards_comes_after_the_event_of_an_expired_key)
+{
+    char names[2][2] = {"k", "a"}, script[96];
+    while (trio_group_of(two_trio, names[0]) == trio_group_of(two_trio, names[1]))
+        names[1][0]++;
+    (void)snprintf(script, sizeof(script),
+                   "EVAL \"for _, k in ipairs(KEYS) do redis.call('incr', k) end\" 2 k %s",
+                   names[1]);
+    cr_assert(strstr(two_ask(listener, 0, "SUBSCRIBE __keyevent@0__:incrby"), "subscribe"));
+    for (size_t i = 0; i < 2; i++) {
+        char line[64];
+        lead_beside_sequencer(names[i]);
+        (void)snprintf(line, sizeof(line), "SET %s 1 PX 100", names[i]);
+        cr_assert_str_eq(two_ask(writer, 0, line), "+OK\r\n");
+        trio_lose(two_trio, WIRE_TYPE_RELAY);
+        two_run(200);
+        listener->outputs[0][0] = '\0';
+        two_send(writer, 0, script);
+        two_run(100);
+        trio_lose(two_trio, 0);
+        cr_assert_str_eq(two_await(writer, 0), "$-1\r\n");
+        two_run(300);
+        const char *expired = strstr(listener->outputs[0], ":expired"),
+                   *added = strstr(listener->outputs[0], ":incrby");
+        cr_assert(expired != NULL && added > expired, "%s", listener->outputs[0]);
+    }
 }

@@ -172,3 +172,15 @@ Test(wire_publisher, a_denial_ends_the_questions)
     wire_publisher_give_back(publisher, ticket);
     cr_assert_eq(wire_publisher_wake_at_us(publisher), BASE_NEVER);
 }
+
+/* A hundred clients publish large messages in one turn. They wait, and no subscriber is closed. */
+Test(wire_publisher, a_burst_loses_nothing)
+{
+    static const uint8_t text[1 << 20];
+    const struct wire_published message = {.channel = base_bytes_text("c"),
+                                           .text = base_bytes_of(text, sizeof(text))};
+    for (int i = 0; i < 100; i++)
+        cr_assert_not(wire_publisher_has_failed(publisher, wire_publisher_add(publisher, message)));
+    cr_assert_not(wire_publisher_has_room(publisher));
+    cr_assert_eq(wire_publisher_session(publisher)->lost_count, 0);
+}

@@ -105,3 +105,15 @@ Test(router_messages, a_key_from_a_counter_holds_nobody_up)
         first->outputs[0][0] = first->outputs[1][0] = second->outputs[0][0] = '\0';
     }
 }
+
+/* The first router reaches the sequencer, but no shard. Its ticket would stop the other router until its timeout. */
+Test(router_messages, a_commit_without_a_leader_takes_no_ticket)
+{
+    first->loses_requests = true;
+    cr_assert(strstr(two_ask(first, 0, "GET k"), "-TIMEOUT"));
+    two_send(first, 0, SET_AND_TELL("1"));
+    two_run(20);
+    two_send(second, 0, SET_AND_TELL("2"));
+    two_run(50);
+    cr_assert_str_eq(second->outputs[SUBSCRIBER], MESSAGE("2"));
+}

@@ -3,11 +3,29 @@
 #include "router/acl/password.h"
 #include "lib/base/assert.h"
 #include "lib/base/levels.h"
+#include "lib/base/number.h"
 #include "lib/base/slice.h"
+#include "lib/base/units.h"
 
 enum { SHOWN_SIZE_MAX = 256 }; /* An error shows so much of a rule. */
 
 static const char born_mark[] = "born=";
+static const char *const limit_marks[ACL_LIMIT_COUNT] = {"connections=", "commands/s=", "bytes/s="};
+
+/* Takes the name of a limit off the rule. ACL_LIMIT_COUNT: it is another rule. */
+static enum acl_limit limit_take(struct base_bytes *rule)
+{
+    enum acl_limit limit = 0;
+    for (; limit < ACL_LIMIT_COUNT; limit++) {
+        size_t size = strlen(limit_marks[limit]);
+        if (rule->size >= size &&
+            acl_word_is(base_bytes_of(rule->data, size), limit_marks[limit])) {
+            *rule = acl_word_from(*rule, size);
+            break;
+        }
+    }
+    return limit;
+}
 
 bool acl_name_is_default(struct base_bytes name)
 {
@@ -31,6 +49,10 @@ bool acl_text_limits_databases(struct base_bytes text)
 
 uint32_t acl_text_level_for_previous_release(struct base_bytes text)
 {
+    for (struct base_bytes rest = text, word; acl_word_next(&rest, &word);) {
+        if (limit_take(&word) != ACL_LIMIT_COUNT)
+            return CLUSTER_LEVEL_SAFE;
+    }
     return acl_text_limits_databases(text) ? CLUSTER_LEVEL_SAFE : 0;
 }
 
@@ -60,6 +82,7 @@ static void selectors_keep(struct acl_user *user, size_t count)
 static void reset(struct acl_user *user)
 {
     user->is_on = user->needs_no_password = false;
+    memset(user->limits, 0, sizeof(user->limits));
     acl_list_clear(user->allocator, &user->passwords);
     selectors_keep(user, 0);
     selector_add(user);
@@ -94,6 +117,24 @@ static const char *password_apply(struct acl_user *user, struct base_bytes rule)
     return NULL;
 }
 
+static const char *limit_apply(struct acl_user *user, enum acl_limit limit, struct base_bytes value)
+{
+    char text[BASE_UNITS_SIZE] = "";
+    int64_t count = 0;
+    if (limit != ACL_BYTES) {
+        if (!base_number_read(value, &count) || count < 0)
+            return "The limit must be a whole number, or 0 for none";
+        user->limits[limit] = (uint64_t)count;
+        return NULL;
+    }
+    if (value.size < sizeof(text) && !acl_word_has_blank(value))
+        memcpy(text, value.data, value.size);
+    return base_units_read((struct base_units_form){.quantity = BASE_BYTES, .bare = 1}, text,
+                           &user->limits[limit]) == NULL
+               ? NULL
+               : "The limit must be a size such as 10MB, or 0 for none";
+}
+
 static bool opens_selector(struct base_bytes rule)
 {
     return rule.size > 0 && rule.data[0] == '(';
@@ -126,6 +167,9 @@ static const char *rule_apply(struct acl_user *user, struct base_bytes rule, enu
         return "The rules of a user have at most 16384 bytes";
     if (opens_selector(rule) && closes_selector(rule))
         return selector_apply(user, rule, origin);
+    enum acl_limit limit = limit_take(&rule);
+    if (limit != ACL_LIMIT_COUNT)
+        return limit_apply(user, limit, rule);
     if (acl_word_is(rule, "on") || acl_word_is(rule, "off")) {
         user->is_on = acl_word_is(rule, "on");
     } else if (acl_word_is(rule, "nopass") || acl_word_is(rule, "resetpass")) {
@@ -242,6 +286,21 @@ size_t acl_user_flags(const struct acl_user *user, const char *ret_flags[3])
     return count;
 }
 
+bool acl_user_is_limited(const struct acl_user *user)
+{
+    return (user->limits[ACL_CONNECTIONS] | user->limits[ACL_COMMANDS] | user->limits[ACL_BYTES]) !=
+           0;
+}
+
+void acl_user_write_limits(const struct acl_user *user, struct base_builder *out)
+{
+    for (size_t i = 0; i < ACL_LIMIT_COUNT; i++) {
+        if (user->limits[i] != 0)
+            base_builder_format(out, "%s%llu ", limit_marks[i],
+                                (unsigned long long)user->limits[i]);
+    }
+}
+
 static void rules_write(const struct acl_user *user, struct base_builder *out)
 {
     const char *flags[3];
@@ -252,6 +311,7 @@ static void rules_write(const struct acl_user *user, struct base_builder *out)
         base_builder_append(out, user->passwords.items[i].word);
         base_builder_text(out, " ");
     }
+    acl_user_write_limits(user, out);
     for (size_t i = 0; i < user->selector_count; i++) {
         base_builder_text(out, i > 0 ? " (" : "");
         acl_selector_write(&user->selectors[i], out);

@@ -24,6 +24,9 @@ enum {
 /* Redis checks payloads of RESTORE by these flags. torc always does, and only keeps them. */
 enum acl_sanitize { ACL_SANITIZE_UNSET, ACL_SANITIZE, ACL_SANITIZE_SKIP };
 
+/* What all clients of a user may use together. The last two are per second. */
+enum acl_limit { ACL_CONNECTIONS, ACL_COMMANDS, ACL_BYTES, ACL_LIMIT_COUNT };
+
 /* Open for reading. */
 struct acl_user {
     const struct base_allocator *allocator;
@@ -34,8 +37,9 @@ struct acl_user {
     bool is_unreadable;
     bool is_on, needs_no_password;
     enum acl_sanitize sanitize;
-    struct acl_list passwords;      /* Hashes. */
-    struct acl_selector *selectors; /* At least one. */
+    uint64_t limits[ACL_LIMIT_COUNT]; /* 0: none. */
+    struct acl_list passwords;        /* Hashes. */
+    struct acl_selector *selectors;   /* At least one. */
     size_t selector_count, selector_capacity;
 };
 
@@ -56,8 +60,8 @@ const char *acl_name_flaw(struct base_bytes name);
 bool acl_user_is_implied(struct base_bytes name, struct base_bytes text);
 /* Whether a selector of this stored text lacks a database. */
 bool acl_text_limits_databases(struct base_bytes text);
-/* The feature level that a cluster needs to store this text, or 0. A router of 0.23.2 cannot read rules on databases, and
- * would deny such a user everything. */
+/* The feature level that a cluster needs to store this text, or 0. A router of 0.23.2 cannot read rules on databases
+ * or limits, and would deny such a user everything. */
 uint32_t acl_text_level_for_previous_release(struct base_bytes text);
 /* Returns NULL, or why these are too many rules for one change. */
 const char *acl_rules_size_flaw(const struct base_bytes *rules, size_t count);
@@ -75,6 +79,9 @@ bool acl_rules_apply(const struct acl_change *change, struct base_builder *out);
 
 /* Appends the line of ACL LIST, without a line end. */
 void acl_user_write(const struct acl_user *user, struct base_builder *out);
+/* Appends the rules for the user's limits, each with a space behind it. */
+void acl_user_write_limits(const struct acl_user *user, struct base_builder *out);
+bool acl_user_is_limited(const struct acl_user *user);
 /* Lists the flags of ACL GETUSER. Returns their number. */
 size_t acl_user_flags(const struct acl_user *user, const char *ret_flags[3]);
 

@@ -18,6 +18,7 @@ cc_library(
     name = "connection",
     srcs = glob(["*.c"]),
     hdrs = [
+        "account.h",
         "backlog.h",
         "call.h",
         "connection.h",

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "router/acl/user.h"
+#include "router/connection/account.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "router/connection/call.h"
@@ -154,6 +154,7 @@ void router_connection_free(struct router *router, struct router_connection *con
     router_monitor_end(router, connection);
     router_push_release(router, connection);
     router_question_end(router, connection);
+    router_account_join(router, connection, NULL);
     acl_user_release(connection->user);
     router_resp_fini(&connection->resp);
     base_builder_fini(&connection->input);
@@ -189,6 +190,7 @@ static void connection_close(struct router *router, struct router_connection *co
     TORC_ASSERT(was_known);
     if (connection->wait == ROUTER_WAIT_THROTTLE)
         router_throttle_leave(router, connection);
+    router_account_join(router, connection, NULL);
     if (connection->wait == ROUTER_WAIT_PAUSE) {
         router_list_remove(&router->paused, &connection->in_paused);
         connection->wait = ROUTER_WAIT_NOTHING;
@@ -236,6 +238,8 @@ bool router_connection_written(struct router *router, uint32_t slot)
     connection->write_lingers = false;
     connection->served_us = router->now_us;
     router->stats.bytes_out += connection->writing.size;
+    if (connection->account != NULL)
+        router_account_count_output(router, connection, connection->writing.size);
     base_builder_clear(&connection->writing);
     connection->unread = SIZE_MAX; /* The client has read some since the last report. */
     if (connection->output.size == 0 && connection->state == ROUTER_CONNECTION_OPEN &&

@@ -24,6 +24,7 @@
 #include "router/router.h"
 
 struct acl_user;
+struct router_account;
 struct router_call;
 struct router_command;
 struct router_command_state;
@@ -41,7 +42,7 @@ enum router_connection_state {
 enum router_wait {
     ROUTER_WAIT_NOTHING,
     ROUTER_WAIT_ROOM,     /* Too much is under way. The connection is in the queue for room. */
-    ROUTER_WAIT_THROTTLE, /* Its shard or the loop has enough work: throttle.h. */
+    ROUTER_WAIT_THROTTLE, /* Its shard, the loop or its user has enough work: throttle.h. */
     ROUTER_WAIT_PAUSE,    /* CLIENT PAUSE holds it back. */
     ROUTER_WAIT_RELAY,    /* It waits for the nodes that relay messages, or for other routers. */
     ROUTER_WAIT_REPORTS,  /* CLIENT TRACKING waits until the shards report changed keys. */
@@ -101,6 +102,7 @@ struct router_throttled {
     struct router_lane_queue *queue;
     struct router_link link;
     size_t command_size;
+    bool is_limited; /* It waits for its user's rates instead. */
     uint32_t work;
     uint32_t turn_work; /* The rest of a turn that it continues in this queue. */
     uint64_t rank_us;   /* Its place is that of a connection that has waited since then. */
@@ -129,6 +131,7 @@ struct router_throttle {
     struct router_list
         queues; /* Items: struct router_lane_queue, for each lane that has such connections. */
     struct base_hash_table by_lane;
+    struct router_list accounts;      /* Items: the accounts whose connections wait. */
     struct router_list for_loop;      /* Items: connections. */
     struct router_connection *served; /* It has its turn now, and may begin `served_work` more. */
     size_t served_work;
@@ -168,9 +171,11 @@ struct router_connection {
 
     /* Its user: login.c. */
     enum router_login login;
-    struct acl_user *user;    /* The connection holds a reference. NULL: no users are stored. */
-    bool is_expelled;         /* A change of users has closed it. */
-    uint64_t login_us;        /* When it logged in, or came. */
+    struct acl_user *user; /* The connection holds a reference. NULL: no users are stored. */
+    struct router_account
+        *account;      /* It is counted there. NULL: not before its first command as that user. */
+    bool is_expelled;  /* A change of users has closed it. */
+    uint64_t login_us; /* When it logged in, or came. */
     uint64_t password_tag;    /* See router_logins_note. 0: it has given no password. */
     uint64_t login_by_us;     /* A stranger is closed then. */
     uint64_t paused_until_us; /* After a failed login. */
@@ -326,8 +331,9 @@ struct router {
     struct base_builder watched_lines;
 
     /* Users: router/command/users/users.h. */
-    bool is_guarded;   /* Users are stored, or may be. So commands are checked. */
-    bool awaits_lease; /* On the users. No command runs, and nothing is written to a client. */
+    bool is_guarded;     /* Users are stored, or may be. So commands are checked. */
+    bool awaits_lease;   /* On the users. No command runs, and nothing is written to a client. */
+    bool has_share_news; /* An account may have news (account.h). */
     enum router_login first_login; /* A new connection gets it. */
     struct acl_user *default_user; /* NULL: no users are stored, or they are unknown. */
     uint64_t logins_at_us;         /* When router_logins_look has something to do. */

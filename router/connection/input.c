@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "router/connection/account.h"
 #include "router/connection/call.h"
 #include "router/connection/throttle.h"
 #include "router/resp/reply.h"
@@ -130,6 +131,10 @@ static size_t commands_run(struct router *router, struct router_connection *conn
         }
         router->throttle.command_size = used;
         router->throttle.input_size = rest.size;
+        /* The user has asked for this wait, so it does not count as the command's latency. */
+        if (connection->account != NULL && connection->waiting_us == 0 &&
+            !router_throttle_ask_account(router, connection))
+            break;
         if (connection->resp.arg_count > 0 && !command_run(router, connection)) {
             if (connection->wait == ROUTER_WAIT_PAUSE)
                 router_list_append(&router->paused, &connection->in_paused, connection);
@@ -139,6 +144,8 @@ static size_t commands_run(struct router *router, struct router_connection *conn
         }
         if (connection->waiting_us != 0)
             wait_end(router, connection);
+        if (connection->account != NULL)
+            router_account_count_command(router, connection->account, used);
         command_count(connection, used);
         if (connection->may_block_count > 0 && connection->resp.arg_count > 0)
             memcpy(base_builder_resize(&connection->last_call->state, used), rest.data, used);

@@ -3,7 +3,7 @@
  */
 #include "router/connection/connection.h"
 
-#include "router/acl/user.h"
+#include "router/connection/account.h"
 
 enum {
     ARGUMENT_SIZE_MAX = 64 << 20, /* Values have a lower limit, and their error names it. */
@@ -43,6 +43,9 @@ void router_login_set(struct router *router, struct router_connection *connectio
         connection->login_by_us = router->now_us + STRANGER_US;
         look_by(router, connection->login_by_us);
     }
+    if (connection->account != NULL &&
+        (login != ROUTER_LOGIN_DONE || user == NULL || user != connection->account->user))
+        router_account_join(router, connection, NULL);
     acl_user_hold(user);
     acl_user_release(connection->user);
     connection->user = user;

@@ -41,6 +41,7 @@ enum router_remote_type {
     ROUTER_REMOTE_PART,
     ROUTER_REMOTE_MONITORS, /* `value` is 1 while the sender has monitors, and then 0. */
     ROUTER_REMOTE_LINES, /* The word, if any, is for those. `number` rises by 1 unless lines are missing. */
+    ROUTER_REMOTE_SHARES, /* router/command/users/shares.c */
     ROUTER_REMOTE_TYPES,
 };
 

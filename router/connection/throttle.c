@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/wire/waits.h"
+#include "router/connection/account.h"
 
 enum {
     LIGHT_COMMANDS_MAX = 8,
@@ -16,6 +17,8 @@ enum {
     ROUND_WINDOWS = 16,
     HURRIED_ROUND_WINDOWS = 1, /* Once they wait for an eighth of the timeout. */
     TURN_US = 5000, /* The aim for a turn of the loop. A command needs two or three turns. */
+    /* A limited user waits so much longer than it must. Its commands then share requests and syncs. */
+    ACCOUNT_STEP_US = 5000,
     TURN_COMMANDS_MIN = 256,
     TURN_COMMANDS_MAX = 1 << 16,
 };
@@ -88,7 +91,16 @@ static void queue_insert(struct router_lane_queue *queue, struct router_connecti
     list->count++;
 }
 
-/* `queue` NULL: the connection waits for the loop. */
+static struct router_list *list_of(struct router *router,
+                                   const struct router_connection *connection)
+{
+    const struct router_throttled *own = &connection->throttled;
+    return own->queue != NULL ? &own->queue->connections
+           : own->is_limited  ? &connection->account->waiting
+                              : &router->throttle.for_loop;
+}
+
+/* `queue` NULL: the connection waits for the loop, or for its account. */
 static void join(struct router *router, struct router_connection *connection,
                  struct router_lane_queue *queue)
 {
@@ -102,7 +114,7 @@ static void join(struct router *router, struct router_connection *connection,
     if (queue != NULL)
         queue_insert(queue, connection);
     else
-        router_list_append(&router->throttle.for_loop, &connection->throttled.link, connection);
+        router_list_append(list_of(router, connection), &connection->throttled.link, connection);
     router->throttle.count++;
     router->throttle.is_on = true;
 }
@@ -116,8 +128,10 @@ void router_throttle_leave(struct router *router, struct router_connection *conn
     router->throttle.count--;
     if (queue != NULL && queue->inserted == &connection->throttled.link)
         queue->inserted = NULL;
-    router_list_remove(queue != NULL ? &queue->connections : &router->throttle.for_loop,
-                       &connection->throttled.link);
+    router_list_remove(list_of(router, connection), &connection->throttled.link);
+    if (connection->throttled.is_limited && connection->account->waiting.count == 0)
+        router_list_remove(&router->throttle.accounts, &connection->account->in_throttle);
+    connection->throttled.is_limited = false;
     if (queue == NULL || queue->connections.count > 0)
         return;
     bool was_known = base_hash_table_remove(&router->throttle.by_lane, router_lane_id(queue->lane),
@@ -294,6 +308,48 @@ void router_throttle_note_turn(struct router *router, uint64_t took_us)
     throttle->turn_commands_max = most < TURN_COMMANDS_MAX ? most : 0;
 }
 
+/* ---- Accounts ---- */
+
+bool router_throttle_ask_account(struct router *router, struct router_connection *connection)
+{
+    struct router_account *account = connection->account;
+    uint64_t due_us = router_account_due_us(account);
+    if (due_us <= router->now_us &&
+        (account->waiting.count == 0 || router->throttle.served == connection))
+        return true;
+    if (account->waiting.count == 0) {
+        router_list_append(&router->throttle.accounts, &account->in_throttle, account);
+        account->serve_at_us = due_us + ACCOUNT_STEP_US;
+    }
+    account->waits++;
+    connection->throttled.is_limited = true;
+    join(router, connection, NULL /* queue */);
+    connection->throttled.cause = 0;
+    return false;
+}
+
+uint32_t router_throttle_overloaded_count(const struct router *router)
+{
+    size_t count = router->throttle.count;
+    for (const struct router_link *at = router->throttle.accounts.first; at != NULL; at = at->next)
+        count -= ((const struct router_account *)at->item)->waiting.count;
+    return (uint32_t)count;
+}
+
+static struct router_connection *accounts_serve(const struct router *router)
+{
+    for (const struct router_link *at = router->throttle.accounts.first; at != NULL;
+         at = at->next) {
+        struct router_account *account = at->item;
+        if (router->now_us < account->serve_at_us)
+            continue;
+        if (router_account_due_us(account) <= router->now_us)
+            return account->waiting.first->item;
+        account->serve_at_us = router_account_due_us(account) + ACCOUNT_STEP_US;
+    }
+    return NULL;
+}
+
 /* ---- Turns of connections ---- */
 
 static bool queue_may_move(const struct router *router, const struct router_lane_queue *queue)
@@ -355,6 +411,8 @@ struct router_connection *router_throttle_next(struct router *router)
         if (next == NULL && throttle->for_loop.count > 0)
             next = throttle->for_loop.first->item;
     }
+    if (next == NULL) /* It may go on to wait for the loop, but must not starve behind that. */
+        next = accounts_serve(router);
     throttle->is_on = throttle->count > 0;
     if (next != NULL)
         router_throttle_leave(router, next);
@@ -370,5 +428,7 @@ uint64_t router_throttle_wake_at_us(const struct router *router)
                                         ? router->now_us
                                         : refusal_at_us(router, queue->connections.first->item));
     }
+    for (const struct router_link *at = router->throttle.accounts.first; at != NULL; at = at->next)
+        at_us = base_earlier(at_us, ((const struct router_account *)at->item)->serve_at_us);
     return at_us;
 }

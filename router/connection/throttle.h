@@ -1,6 +1,6 @@
 /*
  * router/connection/throttle -- holds a connection back while the shard of its next command has enough work
- * under way, or while the router's loop has enough for this turn.
+ * under way, while the router's loop has enough for this turn, or while its user is over a rate.
  *
  * The command has not begun, so its deadline does not run, and the commands behind it stay in the socket.
  * The connections that wait for one lane (router/courier/lane.h) take turns. *Light* clients, which send a
@@ -31,12 +31,16 @@ enum router_throttle_verdict router_throttle_ask(struct router *router,
 /* Whether the loop has time for the connection's next command. False: the connection waits. Only while
  * router->throttle.turn_commands_max is set. */
 bool router_throttle_ask_loop(struct router *router, struct router_connection *connection);
+/* The same for the rates of the connection's account. */
+bool router_throttle_ask_account(struct router *router, struct router_connection *connection);
 /* Tells how long the driver's last turn took. */
 void router_throttle_note_turn(struct router *router, uint64_t took_us);
 
 /* Takes the next connection that may continue out of its queue. The caller runs its commands, and calls this
  * again until it returns NULL. */
 struct router_connection *router_throttle_next(struct router *router);
+/* The connections that wait for a lane or for the loop. A user's limit is no sign of overload. */
+uint32_t router_throttle_overloaded_count(const struct router *router);
 uint64_t router_throttle_wake_at_us(const struct router *router);
 /* Takes a connection with ROUTER_WAIT_THROTTLE out of its queue. */
 void router_throttle_leave(struct router *router, struct router_connection *connection);

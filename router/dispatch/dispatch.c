@@ -242,7 +242,9 @@ static bool run(struct router *router, struct router_connection *connection)
 
 static void take(struct router *router, const struct router_remote *message)
 {
-    if (message->type >= ROUTER_REMOTE_HELLO)
+    if (message->type == ROUTER_REMOTE_SHARES)
+        router_shares_take(router, message);
+    else if (message->type >= ROUTER_REMOTE_HELLO)
         router_routers_take(router, message);
     else
         router_transactions_take(router, message);

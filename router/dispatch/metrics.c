@@ -1,12 +1,15 @@
 /*
  * router/dispatch/metrics -- the metrics of a router's core (lib/monitor/metrics.def). Every label comes from
- * this file or from a table of the router, so no byte of a client reaches one.
+ * this file, from a table of the router or from the stored users.
  */
 #include "lib/monitor/clients.h"
 #include "lib/monitor/failures.h"
 #include "lib/monitor/page.h"
 #include "router/cache/cache.h"
 #include "router/command/command_int.h"
+#include "router/command/users/users.h"
+#include "router/connection/account.h"
+#include "router/connection/throttle.h"
 #include "router/courier/health.h"
 #include "router/script/script.h"
 #include "router/transaction/scheduler.h"
@@ -102,7 +105,7 @@ static void write_caches(const struct router *router, struct monitor_page *page)
 struct router_load router_load(const struct router *router)
 {
     return (struct router_load){.clients = (uint32_t)router->connection_count,
-                                .throttled_clients = router->throttle.count,
+                                .throttled_clients = router_throttle_overloaded_count(router),
                                 .commands = router->stats.commands};
 }
 
@@ -121,6 +124,33 @@ void router_client_counts(const struct router *router, struct monitor_client_cou
     }
 }
 
+/* The page would turn two names of other scripts into the same question marks. */
+static void write_users(const struct router *router, struct monitor_page *page)
+{
+    const struct router_users *users = router_users_of(router);
+    struct base_builder text = base_builder_empty(router->allocator);
+    for (size_t i = 0; i < users->count; i++) {
+        const struct router_account *account = users->accounts[i];
+        struct base_bytes name = router_users_name(account->user);
+        if (account->commands == 0)
+            continue;
+        text.size = 0;
+        for (const uint8_t *at = name.data; at < name.data + name.size; at++)
+            base_builder_format(&text, *at > ' ' && *at <= '~' && *at != '%' ? "%c" : "%%%02X",
+                                *at);
+        *base_builder_grow(&text, 1) = 0;
+        const char *label = (const char *)text.data;
+        monitor_page_add_by(page, MONITOR_user_clients, label, account->own.used[ACL_CONNECTIONS]);
+        monitor_page_add_by(page, MONITOR_user_commands_total, label, account->commands);
+        monitor_page_add_by(page, MONITOR_user_waits_total, label, account->waits);
+        monitor_page_add_by_all(page, MONITOR_user_bytes_total, (const char *[]){label, "in"},
+                                account->bytes_in);
+        monitor_page_add_by_all(page, MONITOR_user_bytes_total, (const char *[]){label, "out"},
+                                account->bytes_out);
+    }
+    base_builder_fini(&text);
+}
+
 void router_metrics(const struct router *router, struct monitor_page *page)
 {
     write_commands(router->command_state, page);
@@ -129,8 +159,9 @@ void router_metrics(const struct router *router, struct monitor_page *page)
     write_failures(router->courier, page);
     write_transactions(router, page);
     write_caches(router, page);
+    write_users(router, page);
     monitor_page_add(page, MONITOR_clients, router->connection_count);
-    monitor_page_add(page, MONITOR_throttled_clients, router->throttle.count);
+    monitor_page_add(page, MONITOR_throttled_clients, router_throttle_overloaded_count(router));
     monitor_page_add_by(page, MONITOR_throttled_commands_total, "shard",
                         router->stats.throttled_for_shard);
     monitor_page_add_by(page, MONITOR_throttled_commands_total, "loop",

@@ -222,6 +222,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     router_activity_sample(&router->command_state->activity, router);
     router_memory_evict(router);
     uint64_t routers_at_us = router_routers_send(router);
+    routers_at_us = base_earlier(routers_at_us, router_shares_send(router));
     uint64_t pubsub_at_us = router_pubsub_send(router);
     uint64_t roster_at_us =
         router->cluster_port != NULL ? router_cluster_port_send(router) : BASE_NEVER;

@@ -68,7 +68,7 @@ void router_local_acl_getuser(struct router_local *local)
     size_t flag_count = acl_user_flags(user, flags);
     /* Clients of Redis do not expect the part "databases", so only a user with such rules has it. */
     size_t part_count = acl_text_limits_databases(base_builder_bytes(&user->text)) ? 4 : 3;
-    router_reply_map(out, protocol, 3 + part_count);
+    router_reply_map(out, protocol, 3 + part_count + acl_user_is_limited(user));
     router_reply_bulk_text(out, "flags");
     router_reply_set(out, protocol, flag_count);
     for (size_t i = 0; i < flag_count; i++)
@@ -84,6 +84,13 @@ void router_local_acl_getuser(struct router_local *local)
         router_reply_map(out, protocol, part_count);
         reply_selector(local, &user->selectors[i], part_count);
     }
+    if (!acl_user_is_limited(user))
+        return;
+    struct base_builder *text = &local->router->scratch;
+    text->size = 0;
+    acl_user_write_limits(user, text);
+    router_reply_bulk_text(out, "limits");
+    router_reply_bulk(out, base_bytes_of(text->data, text->size - 1));
 }
 
 /* ---- CAT ---- */

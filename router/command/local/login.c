@@ -5,6 +5,7 @@
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
+#include "router/connection/account.h"
 
 enum { FAILURE_PAUSE_US = 100 * 1000 };
 
@@ -26,6 +27,11 @@ bool router_login(struct router_local *local, struct base_bytes name, struct bas
     struct router *router = local->router;
     struct acl_user *user = router_users_find(router, name);
     bool admits = acl_user_admits(user, password), is_stored = router_users_are_stored(router);
+    struct router_account *account = router_users_account(router, name);
+    if (admits && !router_account_admits(account, local->connection)) {
+        router_local_fail(local, ROUTER_USER_IS_FULL);
+        return false;
+    }
     if (is_stored) /* A name that no user has may be a password in the wrong place. */
         router_audit(
             router, local->connection,
@@ -39,6 +45,7 @@ bool router_login(struct router_local *local, struct base_bytes name, struct bas
     if (is_stored && admits) {
         local->connection->login_us = router->now_us;
         router_login_set(router, local->connection, ROUTER_LOGIN_DONE, user);
+        router_account_join(router, local->connection, account);
         router_logins_note(router, local->connection, user, password);
     } else if (is_stored) {
         fail(local, name);

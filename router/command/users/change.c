@@ -187,7 +187,9 @@ static void attempt(struct router *router, struct router_change *change)
     } else if (sent.set != NULL &&
                map->feature_level < acl_text_level_for_previous_release(sent.set->rules)) {
         fail(router, "error", "ERR ",
-             base_level_refusal(map->feature_level, CLUSTER_LEVEL_SAFE, "rules on databases").text);
+             base_level_refusal(map->feature_level, CLUSTER_LEVEL_SAFE,
+                                "rules on databases or limits")
+                 .text);
     } else {
         if (change->deletes)
             deletion_prepare(router, change, &sent);

@@ -9,6 +9,7 @@
 #include "lib/base/word.h"
 #include "router/command/keyspace.h"
 #include "router/command/users/users.h"
+#include "router/connection/account.h"
 #include "router/courier/users.h"
 
 enum { STRANGER_UNREAD_MAX = 64 << 10 };
@@ -286,6 +287,14 @@ static enum router_entry enter_known(struct router *router, struct router_connec
     if (connection->login != ROUTER_LOGIN_DONE &&
         (words->command->flags & ROUTER_FLAG_NO_AUTH) == 0)
         return turn_away(router, "NOAUTH Authentication required.");
+    /* The open user `default` needs no login, and a client that is about to log in must not count for it. */
+    if (connection->account == NULL && connection->user != NULL &&
+        (words->command->flags & ROUTER_FLAG_NO_AUTH) == 0) {
+        struct router_account *account = router_users_account(router, router_user_name(connection));
+        if (account != NULL && !router_account_admits(account, connection))
+            return turn_away(router, ROUTER_USER_IS_FULL);
+        router_account_join(router, connection, account);
+    }
     const struct router_multi *multi = &connection->multi;
     enum acl_denial denial =
         router_guard_check(router, connection, connection->user, words,

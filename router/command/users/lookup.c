@@ -5,14 +5,28 @@
 
 #include "lib/base/search.h"
 
-struct acl_user *router_users_find(const struct router *router, struct base_bytes name)
+/* users->count: there is none. */
+static size_t place_of(const struct router_users *users, struct base_bytes name)
 {
-    const struct router_users *users = router_users_of(router);
     size_t at = BASE_LOWER_BOUND(i, users->count,
                                  base_bytes_compare(router_users_name(users->list[i]), name) < 0);
     return at < users->count && base_bytes_equal(router_users_name(users->list[at]), name)
-               ? users->list[at]
-               : NULL;
+               ? at
+               : users->count;
+}
+
+struct acl_user *router_users_find(const struct router *router, struct base_bytes name)
+{
+    const struct router_users *users = router_users_of(router);
+    size_t at = place_of(users, name);
+    return at < users->count ? users->list[at] : NULL;
+}
+
+struct router_account *router_users_account(const struct router *router, struct base_bytes name)
+{
+    const struct router_users *users = router_users_of(router);
+    size_t at = place_of(users, name);
+    return at < users->count ? users->accounts[at] : NULL;
 }
 
 size_t router_users_command(const struct router *router, const struct router_command *command)

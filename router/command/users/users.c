@@ -1,17 +1,26 @@
 #include "router/command/users/users.h"
 
 #include "lib/base/assert.h"
+#include "router/connection/account.h"
 #include "router/courier/users.h"
 
 enum { DENIALS_PRESET = 128 };
 
 /* ---- The list ---- */
 
-static void list_free(struct router *router)
+/* Ends the accounts that the next list has not taken over. */
+static void list_free(struct router *router, struct acl_user *const *next, size_t next_count)
 {
     struct router_users *users = router_users_of(router);
-    for (size_t i = 0; i < users->count; i++)
+    for (size_t i = 0, at = 0; i < users->count; i++) {
+        struct base_bytes name = router_users_name(users->list[i]);
+        while (at < next_count && base_bytes_compare(router_users_name(next[at]), name) < 0)
+            at++;
+        if (at == next_count || next[at] != users->accounts[i]->user)
+            router_account_end(router, users->accounts[i]);
         acl_user_release(users->list[i]);
+    }
+    base_free(router->allocator, users->accounts, users->count * sizeof(struct router_account *));
     base_free(router->allocator, users->list, users->count * sizeof(struct acl_user *));
 }
 
@@ -33,13 +42,20 @@ static void list_make(struct router *router, const struct access_record *record)
     bool adds_default = stored_count == 0 || access_record_find_user(record, open.name) == NULL;
     size_t count = stored_count + adds_default;
     struct acl_user **list = base_alloc(router->allocator, count * sizeof(struct acl_user *));
+    struct router_account **accounts =
+        base_alloc(router->allocator, count * sizeof(struct router_account *));
+    router_users_of(router)->are_limited = false;
     for (size_t from = 0, to = 0; to < count; to++) {
         bool is_next =
             adds_default && from == to &&
             (from == stored_count || base_bytes_compare(open.name, record->users[from].name) < 0);
         list[to] = user_of(router, is_next ? &open : &record->users[from++]);
+        accounts[to] = router_account_renew(
+            router, router_users_account(router, router_users_name(list[to])), list[to]);
+        router_users_of(router)->are_limited |= acl_user_is_limited(list[to]);
     }
-    list_free(router);
+    list_free(router, list, count);
+    router_users_of(router)->accounts = accounts;
     router_users_of(router)->list = list;
     router_users_of(router)->count = count;
 
@@ -230,7 +246,7 @@ void router_users_fini(struct router *router)
     router_denials_trim(router, 0);
     base_array_free(router->allocator, users->denials, &users->denial_capacity,
                     sizeof(struct router_denial *));
-    list_free(router);
+    list_free(router, NULL, 0);
     base_free(router->allocator, users->commands,
               router_table(router)->count * sizeof(*users->commands));
     base_free(router->allocator, users, sizeof(*users));

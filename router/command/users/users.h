@@ -6,6 +6,7 @@
  *     change.c   ACL SETUSER, ACL DELUSER and CONFIG SET requirepass
  *     denials.c  keeps the entries of ACL LOG
  *     logins.c   finds the clients that still use an old password
+ *     shares.c   tells the other routers what limited users use
  *     audit.c    hands records to the audit log
  *     lookup.c   finds users and the numbers of commands
  *
@@ -18,7 +19,8 @@
 #include "router/command/command_int.h"
 
 /* Clients see this in place of a password. */
-#define ROUTER_HIDDEN "(redacted)"
+#define ROUTER_HIDDEN       "(redacted)"
+#define ROUTER_USER_IS_FULL "ERR max number of clients reached for this user"
 #define ROUTER_USERS_UNKNOWN                                                                       \
     "LOADING this router does not know yet whether the cluster has users; see its log"
 
@@ -30,6 +32,9 @@ struct router_users {
     bool has_denied_calls; /* See router_courier_obey_users. */
     /* Ascending by name. It has `default` even if that is not stored. */
     struct acl_user **list;
+    struct router_account **accounts; /* One for each. */
+    bool are_limited;                 /* Some user has a limit. */
+    uint64_t measured_us, shared_us;  /* shares.c */
     size_t count;
     uint16_t *commands; /* The number in router/acl/command.h for each row of the table. */
     /* By these numbers: the commands that show what a key holds, and those that only tell of it, as STRLEN. */
@@ -84,6 +89,8 @@ void router_users_expel(struct router *router, struct router_connection *connect
 
 /* NULL: there is none. Valid until the next router_users_turn. */
 struct acl_user *router_users_find(const struct router *router, struct base_bytes name);
+/* The same for the user's account. */
+struct router_account *router_users_account(const struct router *router, struct base_bytes name);
 /* The command's number in router/acl/command.h. */
 size_t router_users_command(const struct router *router, const struct router_command *command);
 
@@ -94,6 +101,12 @@ void router_logins_note(struct router *router, struct router_connection *connect
                         const struct acl_user *user, struct base_bytes password);
 /* Valid until the next call. */
 Torc__Wire__OldLogins *router_logins_report(struct router *router);
+
+/* ---- shares.c ---- */
+
+/* Call it after the turn's commands. Returns when the next turn is due. */
+uint64_t router_shares_send(struct router *router);
+void router_shares_take(struct router *router, const struct router_remote *message);
 
 /* ---- audit.c ---- */
 

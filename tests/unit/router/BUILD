@@ -255,6 +255,7 @@ cc_library(
         ],
     )
     for name in [
+        "connection/account_test",
         "transaction/commit/messages_test",
         "transaction/commit/round_routers_test",
         "transaction/home/guests_test",

@@ -142,6 +142,18 @@ Test(acl_user, only_a_limit_on_databases_needs_the_newest_level)
                      i < 3 ? CLUSTER_LEVEL_SAFE : 0);
 }
 
+Test(acl_user, limits_are_stored_as_numbers)
+{
+    static const char text[] = "off connections=5 bytes/s=1536 resetchannels -@all";
+    cr_assert_str_eq(apply("", "bytes/s=1.5KiB CONNECTIONS=5 commands/s=9 commands/s=0"), text);
+    cr_assert_eq(acl_text_level_for_previous_release(base_bytes_text(text)), CLUSTER_LEVEL_SAFE);
+    cr_assert_null(strstr(apply(text, "reset"), "="));
+    static const char *const wrong[] = {"connections=", "connections=-1", "commands/s=1k",
+                                        "bytes/s=",     "bytes/s=fast",   "(connections=1)"};
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
+        cr_assert_not_null(strstr(apply("", wrong[i]), "Error in"), "%s", wrong[i]);
+}
+
 Test(acl_user, the_text_has_a_limit)
 {
     static char text[ACL_TEXT_SIZE_MAX - 100], rule[200];

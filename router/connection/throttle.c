@@ -17,8 +17,9 @@ enum {
     ROUND_WINDOWS = 16,
     HURRIED_ROUND_WINDOWS = 1, /* Once they wait for an eighth of the timeout. */
     TURN_US = 5000, /* The aim for a turn of the loop. A command needs two or three turns. */
-    /* A limited user waits so much longer than it must. Its commands then share requests and syncs. */
-    ACCOUNT_STEP_US = 5000,
+    /* A limited user waits so much longer than it must. Its commands then share requests and syncs, and leave the
+     * disks free for others in between. The user loses nothing, since it may save up for longer. */
+    ACCOUNT_STEP_US = 50000,
     TURN_COMMANDS_MIN = 256,
     TURN_COMMANDS_MAX = 1 << 16,
 };

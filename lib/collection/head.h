@@ -80,6 +80,12 @@ void collection_head_set_id(uint8_t *head, uint64_t id);
 void collection_head_shift(uint8_t *head, size_t size, int64_t shift_ms);
 void collection_times_shift(struct collection_times *times, int64_t shift_ms);
 
+/* Takes any bytes. */
+static inline uint64_t collection_head_items_size(struct base_bytes head)
+{
+    return head.size >= 28 ? base_get_le64(head.data + 20) : 0;
+}
+
 static inline bool collection_head_is_timed(struct base_bytes head)
 {
     return head.size > 1 && (head.data[1] & COLLECTION_HEAD_TIMED) != 0;

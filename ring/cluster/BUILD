@@ -20,6 +20,7 @@ cc_library(
         "map.c",
         "order.c",
         "order_codec.c",
+        "quotas.c",
     ],
     hdrs = [
         "addresses.h",
@@ -31,6 +32,7 @@ cc_library(
         "map.h",
         "order.h",
         "order_codec.h",
+        "quotas.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = ["//visibility:public"],

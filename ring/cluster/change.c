@@ -451,6 +451,37 @@ static enum torc_status set_keyspace_events(struct cluster_map *map, uint32_t cl
     return TORC_OK;
 }
 
+/* A higher quota opens the database at once. A lower one must not. */
+static enum torc_status set_quota(struct cluster_map *map, const Torc__Wire__SetQuota *change,
+                                  const char **ret_text)
+{
+    struct cluster_quotas *quotas = &map->quotas;
+    if (change->database >= BASE_DATABASES_MAX) {
+        *ret_text = "the databases have the numbers 0 to 255";
+        return TORC_INVALID;
+    }
+    uint8_t database = (uint8_t)change->database;
+    map->version += quotas->bytes[database] != change->bytes;
+    cluster_quotas_set(quotas, database, change->bytes,
+                       change->bytes > quotas->bytes[database] ? CLUSTER_QUOTA_HAS_ROOM
+                                                               : quotas->states[database]);
+    return TORC_OK;
+}
+
+static enum torc_status judge_quotas(struct cluster_map *map, const Torc__Wire__Quotas *change,
+                                     const char **ret_text)
+{
+    struct cluster_quotas judged;
+    if (!cluster_quotas_read(change, &judged) ||
+        memcmp(judged.bytes, map->quotas.bytes, sizeof(judged.bytes)) != 0) {
+        *ret_text = "the quotas have changed meanwhile";
+        return TORC_STALE;
+    }
+    map->version += memcmp(judged.states, map->quotas.states, sizeof(judged.states)) != 0;
+    map->quotas = judged;
+    return TORC_OK;
+}
+
 static enum torc_status set_config(struct cluster_map *map, const Torc__Wire__Config *change,
                                    const char **ret_text)
 {
@@ -481,6 +512,9 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change == TORC__WIRE__PLACE__CHANGE_SET_QUOTA ||
+        change == TORC__WIRE__PLACE__CHANGE_JUDGE_QUOTAS)
+        return CLUSTER_LEVEL_SAFE;
     if (change == TORC__WIRE__PLACE__CHANGE_SET_INDEX)
         return CLUSTER_LEVEL_COSTS;
     if (change == TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER)
@@ -555,6 +589,10 @@ static enum torc_status apply(struct cluster_map *map, const Torc__Wire__Place *
         return set_moves(map, place->set_moves);
     case TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS:
         return set_keyspace_events(map, place->set_keyspace_events->classes);
+    case TORC__WIRE__PLACE__CHANGE_SET_QUOTA:
+        return set_quota(map, place->set_quota, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_JUDGE_QUOTAS:
+        return judge_quotas(map, place->judge_quotas, ret_text);
     case TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE:
         return cluster_balancing_set_auto(map, place->set_auto_balance, ret_text);
     case TORC__WIRE__PLACE__CHANGE_SET_LEADERS:

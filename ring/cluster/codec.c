@@ -22,6 +22,7 @@ struct map_message {
     struct cluster_config_message config;
     Torc__Wire__Order order;
     Torc__Wire__ShardWish shard_wish;
+    Torc__Wire__Quotas quotas;
     uint8_t indexes[WIRE_INDEXES_SIZE_MAX];
     Torc__Wire__Node *nodes, **node_list;
     Torc__Wire__Group *groups, **group_list;
@@ -171,6 +172,8 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
     message->map.indexes = (ProtobufCBinaryData){
         .len = wire_indexes_write(message->indexes, &map->indexes), .data = message->indexes};
     message->map.indexes_version = map->indexes_version;
+    message->quotas = cluster_quotas_message(&map->quotas);
+    message->map.quotas = map->quotas.count > 0 ? &message->quotas : NULL;
     message->map.preferred_zone = (char *)(uintptr_t)map->preferred_zone;
     if (map->feature_level >= CLUSTER_LEVEL_MOVES)
         map_message_moves(map, message);
@@ -412,7 +415,8 @@ static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *
     memcpy(ret_map->owners, message->ring->owners, vnodes * sizeof(*ret_map->owners));
     memcpy(ret_map->epochs, message->ring->epochs, vnodes * sizeof(*ret_map->epochs));
     return text_read(message->preferred_zone, ret_map->preferred_zone, CLUSTER_ZONE_SIZE) &&
-           settings_read(message->settings, &ret_map->settings);
+           settings_read(message->settings, &ret_map->settings) &&
+           cluster_quotas_read(message->quotas, &ret_map->quotas);
 }
 
 /* Replaces the map by the new one if that is good. */

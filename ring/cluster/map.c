@@ -76,6 +76,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     map->settings = from->settings;
     map->access_version = from->access_version;
     map->keyspace_events = from->keyspace_events;
+    map->quotas = from->quotas;
     map->indexes = from->indexes;
     map->indexes_version = from->indexes_version;
     map->next_replica = from->next_replica;
@@ -531,6 +532,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
             "there is an order, in an initial configuration or below feature level ", ORDERS, "");
     if (map->indexes.count > 0 && map->feature_level < CLUSTER_LEVEL_COSTS)
         return CLUSTER_LEVEL_TEXT("there is an index of names below feature level ", COSTS, "");
+    if (map->quotas.count > 0 && map->feature_level < CLUSTER_LEVEL_SAFE)
+        return CLUSTER_LEVEL_TEXT("there is a quota below feature level ", SAFE, "");
     if (cluster_order_has_one_step(&map->order) && map->feature_level < CLUSTER_LEVEL_SAFE)
         return CLUSTER_LEVEL_TEXT("there is an order of one step below feature level ", SAFE, "");
     flaw = protocols_flaw(map);

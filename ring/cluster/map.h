@@ -21,6 +21,7 @@
 #include "lib/wire/envelope.h"
 #include "lib/wire/indexes.h"
 #include "lib/wire/op.h"
+#include "ring/cluster/quotas.h"
 
 enum {
     CLUSTER_MAP_NODES_MAX = 256,
@@ -208,6 +209,7 @@ struct cluster_map {
         keyspace_events; /* The classes of notifications that routers publish. Nodes only keep them. */
     struct wire_indexes indexes; /* The indexes of names, in the order in which they were added. */
     uint64_t indexes_version;    /* The version of the map that last changed them. 0: none has. */
+    struct cluster_quotas quotas;
     const struct base_allocator *allocator;
 };
 

@@ -29,6 +29,7 @@ cc_library(
         "map.h",
         "cluster_choice.h",
         "notifications.h",
+        "quotas.h",
         "relay.h",
         "roster.h",
         "seed_answers.h",

@@ -94,6 +94,7 @@ static struct router_map *make_tables(const struct cluster_map *from)
     map->string_size_max = cluster_map_string_size_max(from);
     map->access_version = from->access_version;
     map->keyspace_events = from->keyspace_events;
+    map->quotas = from->quotas;
     map->is_loading = cluster_map_is_loading(from);
     map->mark = from->settings.mark;
     take_nodes(map, from);

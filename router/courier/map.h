@@ -49,7 +49,8 @@ struct router_map {
     bool has_leases;          /* Leaders answer reads without a round anyway. */
     bool
         has_rounds; /* docs/understand/rounds.md. Not with three-phase commit, which is there to be seen. */
-    uint32_t keyspace_events;     /* enum wire_keyspace_class. */
+    uint32_t keyspace_events; /* enum wire_keyspace_class. */
+    struct cluster_quotas quotas;
     struct cluster_config config; /* Empty if this version cannot read the stored settings. */
     uint32_t recovery; /* The number of the last recovery from a lost majority that has begun. */
 };

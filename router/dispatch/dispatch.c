@@ -14,6 +14,7 @@
 #include "router/command/routers/routers.h"
 #include "router/command/users/users.h"
 #include "router/connection/remote.h"
+#include "router/courier/quotas.h"
 #include "router/dispatch/commands.h"
 #include "router/dispatch/dispatch_int.h"
 #include "router/script/script.h"
@@ -211,6 +212,18 @@ static const struct router_command *find_sentinel(struct router *router,
     return NULL;
 }
 
+static bool meets_quota(struct router *router, const struct router_connection *connection,
+                        const struct router_command *command)
+{
+    return (command->flags & ROUTER_FLAG_WRITE) != 0 &&
+           router_quotas_are_reached(router->courier) &&
+           router_guard_finds_quota(
+               router,
+               &(struct router_words){command, connection->resp.args, connection->resp.arg_count},
+               connection->multi.open ? connection->multi.database : connection->database,
+               false /* begins_script */);
+}
+
 static bool run(struct router *router, struct router_connection *connection)
 {
     const struct router_resp *resp = &connection->resp;
@@ -228,7 +241,7 @@ static bool run(struct router *router, struct router_connection *connection)
     if (command != NULL && !fits)
         base_builder_format(&router->scratch, "%swrong number of arguments for '%s' command",
                             router_command_is_exec(command) ? "" : "ERR ", command->name);
-    if (!fits || entry == ROUTER_TURNED_AWAY ||
+    if (!fits || entry == ROUTER_TURNED_AWAY || meets_quota(router, connection, command) ||
         (connection->is_on_cluster_port && router_redirects(router, connection, command))) {
         reject(router, connection, command);
     } else if (!start(router, connection, command)) {

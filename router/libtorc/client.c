@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/wire/scan.h"
 #include "router/courier/lane.h"
+#include "router/courier/quotas.h"
 #include "router/libtorc/engine.h"
 #include "router/libtorc/events.h"
 #include "router/libtorc/reply.h"
@@ -189,8 +190,28 @@ static void publishing_add(struct libtorc_client *client, struct libtorc_call *c
     client->publishing_at_us = 0;
 }
 
+/* True: a quota has refused the call. */
+static bool quota_refuse(struct libtorc_client *client, struct libtorc_call *call)
+{
+    const struct wire_request request = {.ops = base_bytes_of(call->ops, call->ops_size)};
+    struct wire_op op;
+    for (size_t cursor = 0;
+         router_quotas_are_reached(client->courier) && wire_op_next(&request, &cursor, &op);) {
+        const struct router_quota_text refusal = router_quota_refusal(
+            client->courier, base_key_read(op.key).database, CLUSTER_QUOTA_REACHED);
+        if (wire_op_growth(&op) != WIRE_GROWTH_NONE && refusal.text[0] != '\0') {
+            finish(client, call,
+                   libtorc_reply_failed(TORC_DID_NOT_HAPPEN, TORC_FULL, refusal.text));
+            return true;
+        }
+    }
+    return false;
+}
+
 static void request_begin(struct libtorc_client *client, struct libtorc_call *call)
 {
+    if (quota_refuse(client, call))
+        return;
     if (!libtorc_events_are_on(router_courier_map(client->courier), call) ||
         !router_relay_is_sequenced(client->relay)) {
         request_send(client, call);

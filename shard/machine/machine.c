@@ -194,6 +194,7 @@ void shard_machine_close(struct shard_machine *machine)
     base_builder_fini(&machine->tokens);
     base_builder_fini(&machine->stored_ops);
     shard_counts_close(machine);
+    shard_bytes_clear(machine, 0 /* first vnode */);
     shard_vnode_pages_fini(machine);
     base_free(allocator, machine, sizeof(*machine));
 }

@@ -2,6 +2,8 @@
  * The metrics of a node's core (lib/monitor/metrics.def), and whether the node is ready. They are worked out
  * when somebody asks, in one pass over the groups of the map, and no turn depends on them.
  */
+#include <stdio.h>
+
 #include "lib/base/hlc.h"
 #include "lib/monitor/pacing.h"
 #include "lib/monitor/page.h"
@@ -317,6 +319,24 @@ static void write_balancer(const struct shard_node *node, struct monitor_page *p
     monitor_page_add(page, MONITOR_balance_recommendations_total, facts->recommendations);
 }
 
+static void write_databases(const struct node_core *core, struct monitor_page *page)
+{
+    struct node_databases databases = node_databases_new(core);
+    for (size_t database = 0; database < BASE_DATABASES_MAX; database++) {
+        char label[sizeof("255")];
+        uint64_t sum = 0;
+        for (size_t i = 0; i < databases.count; i++)
+            sum += databases.list[i]->bytes[database];
+        snprintf(label, sizeof(label), "%u", (uint8_t)database);
+        if (sum != 0 || database == 0)
+            monitor_page_add_by(page, MONITOR_database_bytes, label, sum);
+        if (core->map.quotas.bytes[database] != 0)
+            monitor_page_add_by(page, MONITOR_database_quota_bytes, label,
+                                core->map.quotas.bytes[database]);
+    }
+    node_databases_free(core, &databases);
+}
+
 static uint64_t proxied_count(const struct node_core *core)
 {
     uint64_t count = 0;
@@ -398,6 +418,7 @@ void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
     write_groups(node, page);
     write_counters(core, page);
     write_balancer(node, page);
+    write_databases(&node->core, page);
     write_routers(node, page);
     write_history(node, page);
     write_import(node, page);

@@ -109,6 +109,7 @@ void shard_node_free(struct shard_node *node)
     node_status_fini(&node->status);
     node_routers_free(node->routers);
     node_balancer_free(node->balancer);
+    node_quotas_fini(&node->quotas, &node->core);
     node_repair_free(node->repair);
     node_lifecycle_free(node->lifecycle);
     node_hot_free(node->hot);
@@ -344,6 +345,7 @@ static uint64_t turn_changes(struct shard_node *node)
     node_publish_turn(node->lifecycle);
     node_closing_turn(node->lifecycle);
     node_removals_turn(node->lifecycle);
+    at_ms = base_earlier(at_ms, node_quotas_turn(&node->quotas, &node->core));
     at_ms = base_earlier(at_ms, node_recounts_turn(&node->recounts, &node->core));
     return base_earlier(at_ms, node_lifecycle_wake_at(node->lifecycle));
 }

@@ -17,6 +17,7 @@
 #include "shard/node/repair/repair.h"
 #include "shard/node/routers/routers.h"
 #include "shard/node/status/status.h"
+#include "shard/node/usage/databases.h"
 #include "shard/node/usage/recounts.h"
 
 struct node_rising_sum {
@@ -48,6 +49,7 @@ struct shard_node {
     struct node_status status;
     struct node_pace pace;
     struct node_recounts recounts;
+    struct node_quotas quotas;
     struct node_pubsub *pubsub;
     struct node_forwarding forwarding;
     struct node_watch watch;

@@ -347,6 +347,8 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
         return TORC_OK;
     if (envelope->type == WIRE_TYPE_USAGE) {
         const Torc__Wire__Usage *usage = (const Torc__Wire__Usage *)body;
+        if (node_quotas_receive(&node->quotas, &node->core, peer->id, usage))
+            return TORC_OK;
         if (usage->report != NULL)
             node_space_take_report(node->repair, peer->id, usage->report);
         return node_balancer_receive(node->balancer, peer, usage);
@@ -399,6 +401,8 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
         if (envelope->node == 0)
             node_routers_map_request(node->routers, sender->caller, envelope->incarnation,
                                      (const Torc__Wire__MapRequest *)body);
+        else if (peer != NULL)
+            node_take_announcement(&node->core, peer->id, (const Torc__Wire__MapRequest *)body);
         receive_map_request(node, sender, envelope->incarnation,
                             (const Torc__Wire__MapRequest *)body);
         return TORC_OK;

@@ -28,7 +28,7 @@ static const uint8_t access_key[] = {'g', 0, 0, 0, 0, 'k'};
 /* A proposed change that is not applied yet. */
 struct placement_pending {
     uint64_t route, id;
-    bool changes_users;
+    bool changes_users, is_urgent;
     uint64_t slot;                     /* The slot in which its entry was proposed. */
     struct base_generation generation; /* The replica led at this generation then. */
 };
@@ -233,8 +233,8 @@ static void add_result(struct shard_placement *placement, struct placement_pendi
         .id = pending.id,
         .status = status,
         .text = text,
-        .users_version =
-            pending.changes_users && status == TORC_OK ? placement->access.version : 0};
+        .users_version = pending.changes_users && status == TORC_OK ? placement->access.version : 0,
+        .urgent_version = pending.is_urgent && status == TORC_OK ? placement->map.version : 0};
 }
 
 /* Adds the result of the pending change that was proposed in this slot. If the applied entry has
@@ -338,7 +338,7 @@ void shard_placement_lead(struct shard_placement *placement)
 /* Checks a change before it is proposed. *ret_unknown says what this version of torc does not know
  * about it. NULL: the change may be proposed. TORC_TOO_LARGE, TORC_MALFORMED. */
 static enum torc_status check_place(struct base_bytes bytes, const char **ret_unknown,
-                                    bool *ret_changes_users)
+                                    struct placement_pending *pending)
 {
     bool is_large = bytes.size > SHARD_PLACEMENT_CHANGE_SIZE_MAX;
     if (bytes.size > ACCESS_ENCODED_SIZE_MAX)
@@ -347,7 +347,10 @@ static enum torc_status check_place(struct base_bytes bytes, const char **ret_un
     if (place == NULL)
         return is_large ? TORC_TOO_LARGE : TORC_MALFORMED;
     bool is_access = place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
-    *ret_changes_users = is_access && access_change_has_users(place->change_access);
+    pending->changes_users = is_access && access_change_has_users(place->change_access);
+    pending->is_urgent = place->change_case == TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS ||
+                         place->change_case == TORC__WIRE__PLACE__CHANGE_SET_QUOTA ||
+                         place->change_case == TORC__WIRE__PLACE__CHANGE_JUDGE_QUOTAS;
     *ret_unknown = cluster_change_unknown(place);
     torc__wire__place__free_unpacked(place, NULL);
     return !is_large || is_access ? TORC_OK : TORC_TOO_LARGE;
@@ -379,7 +382,7 @@ enum torc_status shard_placement_change(struct shard_placement *placement, uint6
         return TORC_NOT_LEADER;
     if (placement->pending_count + placement->result_count == SHARD_PLACEMENT_PENDING_MAX)
         return TORC_BUSY;
-    enum torc_status status = check_place(place, &unknown, &pending.changes_users);
+    enum torc_status status = check_place(place, &unknown, &pending);
     if (status == TORC_OK && unknown != NULL) {
         /* This result needs no write. But if earlier ones still wait for theirs, it waits too,
          * because results are taken in their order. */

@@ -62,6 +62,8 @@ struct shard_placement_result {
     const char *text; /* For people. Static. */
     /* Not 0: it was a change of users and has succeeded. This version of the access record has it. */
     uint64_t users_version;
+    /* Not 0: this version of the map has changed notifications or quotas, which all nodes must obey at once. */
+    uint64_t urgent_version;
 };
 
 /* Proposes a change (an encoded Place). TORC_OK: shard_placement_next_result returns the result

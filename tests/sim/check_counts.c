@@ -13,7 +13,7 @@ static void row_count(uint64_t *rows, struct base_bytes stored, struct base_byte
     const struct base_key key = base_key_read(stored);
     rows[key.kind == BASE_KEY_NAMED ? key.database : SHARD_COUNT_NO_KEYS]++;
     rows[BASE_ALL_DATABASES] += key.kind == BASE_KEY_NAMED;
-    rows[SHARD_COUNT_TIMED] += shard_row_is_timed(value);
+    rows[SHARD_COUNT_TIMED] += shard_counted_row_of(value).is_timed;
 }
 
 void check_counts(struct sim *sim, const struct sim_host *host, uint32_t group)

@@ -4,10 +4,12 @@
  * its rows wrongly for a snapshot or a move. shard/machine/state/run.c keeps the sums, and the bytes of vnodes,
  * which are checked here too.
  */
+#include "lib/collection/head.h"
 #include "ring/token.h"
 #include "shard/machine/format/keys.h"
 #include "shard/machine/format/sums.h"
 #include "shard/machine/state/bytes.h"
+#include "shard/machine/state/counts_int.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
@@ -45,6 +47,35 @@ static void add_bytes(const struct sim_host *host, char space, uint32_t group, u
     store_iterator_free(rows);
 }
 
+static void check_databases(struct sim *sim, const struct sim_host *host, uint32_t group)
+{
+    const struct shard_machine *machine = shard_node_machine(host->node, group);
+    uint64_t left[BASE_DATABASES_MAX], token;
+    struct base_bytes state_key, value, key;
+    struct shard_data data;
+    if (!shard_bytes_of_databases(machine, left))
+        return;
+    struct store_iterator *rows = check_rows_iterate(host, 'd', group);
+    while (store_iterator_next(rows, &state_key, &value) == TORC_OK &&
+           shard_key_data_read(state_key, &token, &key) == TORC_OK &&
+           shard_data_read(value, &data) == TORC_OK) {
+        const struct base_key read = base_key_read(key);
+        uint32_t vnode = ring_vnode(token, shard_machine_vnode_bits(machine));
+        if (read.kind == BASE_KEY_NAMED && shard_vnode_owned(machine, vnode) &&
+            shard_flushed_below(machine, vnode, read.database) == 0)
+            left[shard_database_given(&machine->databases, read.database)] -=
+                key.size +
+                (data.is_head ? collection_head_items_size(data.value) : data.value.size);
+    }
+    store_iterator_free(rows);
+    for (size_t i = 0; i < BASE_DATABASES_MAX; i++) {
+        if (left[i] != 0)
+            sim_fail(sim, "sums",
+                     "group %u: node %u has counted %lld bytes too many in database %zu", group,
+                     host->id, (long long)left[i], i);
+    }
+}
+
 static void check_bytes(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     const struct shard_machine *machine = shard_node_machine(host->node, group);
@@ -64,6 +95,7 @@ static void check_bytes(struct sim *sim, const struct sim_host *host, uint32_t g
                      vnode, (unsigned long long)bytes[vnode]);
     }
     base_free(sim->allocator, bytes, sizeof(*bytes) << vnode_bits);
+    check_databases(sim, host, group);
 }
 
 void check_sums(struct sim *sim, const struct sim_host *host, uint32_t group)

@@ -10,6 +10,7 @@
 #include "router/command/keyspace.h"
 #include "router/command/users/users.h"
 #include "router/connection/account.h"
+#include "router/courier/quotas.h"
 #include "router/courier/users.h"
 
 enum { STRANGER_UNREAD_MAX = 64 << 10 };
@@ -94,13 +95,43 @@ static void named_database_add(struct acl_request *request, size_t word)
         request->databases[request->database_count++] = (struct acl_database){(size_t)number, word};
 }
 
+/* The word with the database to which MOVE or COPY writes, or 0. */
+static size_t target_word(const struct router_words *words)
+{
+    size_t target = words->command->databases == ROUTER_TO_LAST_WORD ? words->arg_count - 1 : 0;
+    for (size_t i = 3; words->command->databases == ROUTER_TO_DB_OPTION && i + 1 < words->arg_count;
+         i++) {
+        if (base_word_is(words->args[i], "DB"))
+            target = ++i;
+    }
+    return target;
+}
+
+bool router_guard_finds_quota(struct router *router, const struct router_words *words,
+                              uint8_t database, bool begins_script)
+{
+    const struct router_command *command = words->command;
+    size_t target = target_word(words);
+    int64_t number = database;
+    bool adds = (command->flags & ROUTER_FLAG_DENYOOM) != 0 || target != 0;
+    if ((!adds && !begins_script) ||
+        router_command_keys(command, words->args, words->arg_count).count == 0 ||
+        (target != 0 && !base_number_read(words->args[target], &number)) || number < 0 ||
+        number >= BASE_DATABASES_MAX)
+        return false;
+    const struct router_quota_text refusal = router_quota_refusal(
+        router->courier, (uint8_t)number, adds ? CLUSTER_QUOTA_REACHED : CLUSTER_QUOTA_EXCEEDED);
+    base_builder_text(&router->scratch, refusal.text);
+    return refusal.text[0] != '\0';
+}
+
 /* `database` is the one that the command runs in. */
 static void databases_add(struct acl_request *request, const struct router_command *command,
                           uint8_t database)
 {
     bool has_keys = (request->key_count > 0 || command->script != ROUTER_NO_SCRIPT) &&
                     (command->flags & ROUTER_FLAG_PUBSUB) == 0;
-    size_t target = command->databases == ROUTER_TO_LAST_WORD ? request->arg_count - 1 : 0;
+    size_t target = target_word(&(struct router_words){command, request->args, request->arg_count});
     if (command->databases == ROUTER_NAMED_DATABASES) {
         TORC_ASSERT(request->arg_count <= 3);
         for (size_t word = 1; word < request->arg_count; word++)
@@ -108,11 +139,6 @@ static void databases_add(struct acl_request *request, const struct router_comma
     } else if (has_keys || acl_command_uses_data(request->command)) {
         request->databases[request->database_count++].number =
             command->databases == ROUTER_ALL_DATABASES ? ACL_ALL_DATABASES : database;
-    }
-    for (size_t i = 3; command->databases == ROUTER_TO_DB_OPTION && i + 1 < request->arg_count;
-         i++) {
-        if (base_word_is(request->args[i], "DB"))
-            target = ++i;
     }
     if (target != 0)
         named_database_add(request, target);

@@ -144,6 +144,10 @@ enum acl_denial router_guard_check(struct router *router,
                                    const struct router_connection *connection,
                                    const struct acl_user *user, const struct router_words *words,
                                    uint8_t database, enum router_context context);
+/* Whether a quota refuses the command. Then it appends the error to router->scratch. `begins_script`: it is the first write
+ * of a script. Later ones are not refused, so a script that deletes first could fill the database without end. */
+bool router_guard_finds_quota(struct router *router, const struct router_words *words,
+                              uint8_t database, bool begins_script);
 /* Whether this is a SORT that must take no patterns. A pattern may read any key, and one selector has to allow
  * that together with the rest of the command. `user` may be NULL. */
 bool router_guard_hides_keys(const struct router *router, const struct acl_user *user,

@@ -7,6 +7,7 @@
 #include "router/command/local/monitor.h"
 #include "router/command/local/time.h"
 #include "router/command/users/users.h"
+#include "router/courier/quotas.h"
 #include "router/courier/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/run/execute.h"
@@ -199,7 +200,15 @@ static const char *refusal_of(const struct router_batch *batch,
         return denial;
     if (eval->read_only && (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_AFTER_COMMIT)) != 0)
         return "ERR Write commands are not allowed from read-only scripts.";
-    return NULL;
+    /* An error after the first write would leave half of the script's work. */
+    if (eval->has_written || (command->flags & ROUTER_FLAG_WRITE) == 0 ||
+        !router_quotas_are_reached(batch->router->courier) ||
+        !router_guard_finds_quota(
+            batch->router, &(struct router_words){command, eval->step.args, eval->step.arg_count},
+            eval->database, true /* begins_script */))
+        return NULL;
+    *base_builder_grow(&batch->router->scratch, 1) = 0;
+    return (const char *)batch->router->scratch.data;
 }
 
 /* The command sees the script's protocol and database, and SELECT changes only the script's. */
@@ -274,6 +283,7 @@ static enum router_progress call(struct router_batch *batch)
     }
     if (progress != ROUTER_DONE)
         return progress;
+    eval->has_written |= (statement.command->flags & ROUTER_FLAG_WRITE) != 0;
     bool has_failed = eval->reply.size > 0 && eval->reply.data[0] == '-';
     router_activity_note(&batch->current->called, statement.command,
                          has_failed ? ROUTER_NOTED_FAILED : ROUTER_NOTED_DONE);

@@ -25,12 +25,12 @@ static bool copy_rows(struct router_batch *batch, struct router_row *from, struc
     const struct wire_op put = {
         .type = WIRE_OP_PUT,
         .condition = copy->replaces ? WIRE_IF_ALWAYS : WIRE_IF_ABSENT,
-        .expiry_mode = from->now.expiry_ms != 0 ? WIRE_EXPIRY_ABSOLUTE : WIRE_EXPIRY_NONE,
-        .b = from->now.expiry_ms,
         .value = copy->removes_source ? base_bytes_of(NULL, 0) : from->now.value,
     };
     if (router_batch_run(batch, to, put)->kind != WIRE_RESULT_OK)
         return false;
+    /* The target's clock may be later, and by that one the key would vanish within its transaction. */
+    to->now.expiry_ms = from->now.expiry_ms;
     if (copy->removes_source)
         router_workspace_move(from, to);
     return true;

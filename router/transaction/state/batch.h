@@ -36,7 +36,7 @@ struct router_eval {
     struct router_script_step step; /* CALLS: that command has no reply yet. */
     struct base_builder reply;
     uint8_t database;
-    bool read_only, killed;
+    bool read_only, killed, has_written;
     bool lacks_map;   /* It has begun before the router knew which version it reports. */
     bool has_removed; /* It has called a command that writes and adds nothing. */
     bool has_tracked; /* Its declared keys are tracked. */

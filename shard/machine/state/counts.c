@@ -371,11 +371,15 @@ void shard_counts_add(struct shard_run *run, uint32_t vnode, uint16_t kind, uint
     count_store(run, vnode, count);
 }
 
-bool shard_row_is_timed(struct base_bytes row)
+struct shard_counted_row shard_counted_head_of(struct base_bytes row)
 {
+    struct shard_counted_row counted = {.version = base_get_le64(row.data)};
     struct shard_data data;
-    return shard_data_read(row, &data) == TORC_OK && data.is_head &&
-           collection_head_is_timed(data.value);
+    if (shard_data_read(row, &data) != TORC_OK || !data.is_head)
+        return counted;
+    counted.is_timed = collection_head_is_timed(data.value);
+    counted.surplus = collection_head_items_size(data.value) - data.value.size;
+    return counted;
 }
 
 void shard_counts_change(struct shard_run *run, struct base_bytes state_key,

@@ -27,18 +27,20 @@ void shard_counts_close(struct shard_machine *machine);
 struct shard_counted_row {
     uint64_t version;
     bool is_timed;
+    uint64_t
+        surplus; /* The size of a collection's items less that of its head. It may wrap around. */
 };
 
-bool shard_row_is_timed(struct base_bytes row);
+struct shard_counted_row shard_counted_head_of(struct base_bytes row);
 
 static inline struct shard_counted_row shard_counted_row_of(struct base_bytes row)
 {
     if (row.size < SHARD_DATA_HEAD_SIZE)
         return (struct shard_counted_row){0};
     /* In the place of the expiry, a head has a mark that no expiry equals. */
-    return (struct shard_counted_row){.version = base_get_le64(row.data),
-                                      .is_timed = base_get_le64(row.data + 8) > INT64_MAX &&
-                                                  shard_row_is_timed(row)};
+    return base_get_le64(row.data + 8) > INT64_MAX
+               ? shard_counted_head_of(row)
+               : (struct shard_counted_row){.version = base_get_le64(row.data)};
 }
 
 void shard_counts_change(struct shard_run *run, struct base_bytes state_key,

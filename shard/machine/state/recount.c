@@ -8,7 +8,7 @@
  */
 #include "shard/machine/format/sums.h"
 #include "shard/machine/state/bytes.h"
-#include "shard/machine/state/state_int.h"
+#include "shard/machine/state/counts_int.h"
 
 enum {
     STEP_ROWS_MAX = 1024, /* The node does nothing else during a step. */
@@ -81,8 +81,7 @@ static void view_begin(struct shard_machine *machine, uint32_t first)
 {
     TORC_ASSERT(!machine->unwritten); /* The snapshot would lack changes that were counted. */
     shard_recount_close(machine);
-    for (uint32_t vnode = first; shard_vnode_next_in_memory(machine, &vnode); vnode++)
-        shard_vnode_usage_to_change(machine, vnode)->bytes = 0;
+    shard_bytes_clear(machine, first);
     struct shard_recount *recount = base_alloc_zero(machine->allocator, sizeof(*recount));
     machine->bytes.recount = recount;
     recount->view = store_kv_snapshot(machine->kv);
@@ -109,10 +108,11 @@ static bool row_count(struct shard_machine *machine, struct space *space, struct
         return true;
     }
     uint64_t size = shard_data_size(key, value);
-    if (size != 0) {
-        space->vnode = shard_vnode_of_row(machine, key);
-        shard_vnode_usage_to_change(machine, space->vnode)->bytes += size;
-    }
+    if (size != 0)
+        space->vnode =
+            shard_bytes_add(machine, key, size,
+                            space->letter == 'd' ? shard_counted_row_of(value).surplus : 0)
+                .vnode;
     step->rows++;
     step->bytes += key.size + value.size;
     space->iterator_bytes += key.size + value.size;

@@ -147,8 +147,8 @@ static uint64_t sums_update(struct shard_run *run, struct base_bytes key,
     if (run->machine->names != NULL && change.rows != 0 && key.data[0] == 'd' &&
         !TORC_MUTANT(INDEX_MISSES_WRITES))
         names_update(run, key, value != NULL);
-    if (growth != 0)
-        shard_bytes_change(run, key, growth);
+    if (growth != 0 || counted.surplus != old.surplus)
+        shard_bytes_change(run, key, growth, counted.surplus - old.surplus);
     return change.hash;
 }
 

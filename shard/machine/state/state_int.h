@@ -34,6 +34,8 @@ struct shard_vnode_traffic { /* Weighted counts (traffic.h). */
 
 struct shard_vnode_usage { /* It is not part of the replicated state. */
     uint64_t bytes;        /* See bytes.h. It wraps around during a recount. */
+    uint64_t *parts;       /* The items of its databases (bytes.h), in no order. */
+    size_t part_count;
     struct shard_vnode_traffic traffic;
 };
 
@@ -85,6 +87,13 @@ struct shard_bytes {
     struct shard_recount *recount; /* NULL: none is under way. */
     bool has_journal;              /* The stored journal, with `segment`, has all numbers. */
     bool is_changed;               /* The batch lacks `segment` as it is now. */
+    bool lacks_parts;              /* The numbers come from a journal without parts. */
+    /* The journal lacks these numbers of one vnode. A command on a collection changes them several times. */
+    struct shard_bytes_news {
+        uint32_t vnode;
+        bool has_total, has_rest;
+        uint8_t database; /* 0: none. */
+    } news;
     uint32_t segment_number, segments_max, item_count;
     uint8_t segment[SHARD_BYTES_SEGMENT_SIZE]; /* The last one. */
 };
@@ -474,8 +483,14 @@ static inline uint32_t shard_vnode_of_row(const struct shard_machine *machine,
                       machine->config.vnode_bits);
 }
 
-/* Adds to the bytes of that row's vnode. A `change` below zero wraps around. */
-void shard_bytes_change(struct shard_run *run, struct base_bytes key, uint64_t change);
+/* Adds to the bytes of that row's vnode. `surplus` is as in struct shard_counted_row. Numbers below zero wrap around. */
+struct shard_bytes_news shard_bytes_add(struct shard_machine *machine, struct base_bytes key,
+                                        uint64_t change, uint64_t surplus);
+/* The same for a write, which the journal must have. */
+void shard_bytes_change(struct shard_run *run, struct base_bytes key, uint64_t change,
+                        uint64_t surplus);
+/* Sets the numbers of the vnodes from `first` on to zero, and frees their memory. */
+void shard_bytes_clear(struct shard_machine *machine, uint32_t first);
 /* Puts the changes into the batch. Every apply calls it after its last write. */
 void shard_bytes_store(struct shard_run *run);
 /* Notes that the group is about to apply GENESIS, and so has no keys. */

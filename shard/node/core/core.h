@@ -70,6 +70,7 @@ struct node_peer {
     uint32_t shard_count;           /* The data shards that have a replica there. */
     uint64_t share, share_ms;       /* From its last pulse, and when that came. */
     uint64_t obeyed_access_version; /* From its last ACCESS. */
+    uint64_t map_version;           /* From its last MAP. */
     bool has_queued_pulse;
     Torc__Wire__Pulse queued_pulse; /* It leaves with the outbox. */
 };
@@ -640,6 +641,9 @@ void node_handle_map(struct node_core *node, uint32_t from, const Torc__Wire__Ma
 /* Takes a map that a node has brought, if it names this node with its data directory. */
 void node_take_brought_map(struct node_core *node, const struct wire_envelope *envelope,
                            const Torc__Wire__Init *init);
+/* Fetches the map from a peer whose request announces a newer one. */
+void node_take_announcement(struct node_core *node, uint32_t from,
+                            const Torc__Wire__MapRequest *request);
 /* Asks a peer for a newer map if that is due. The node must have a map. */
 void node_map_turn(struct node_core *node, bool members_change);
 
@@ -670,8 +674,9 @@ bool node_lease_grant(struct node_core *node, uint64_t route, uint64_t version);
 void node_leases_recall(struct node_core *node);
 /* See AccessReply.obeyed_version. */
 uint64_t node_leases_obeyed_version(const struct node_core *node);
-/* Sends the result TORC_OK of a change of users, once no router has a lease on a version before `version`. */
-void node_leases_hold_result(struct node_core *node, uint64_t route, uint64_t id, uint64_t version);
+struct shard_placement_result;
+/* Sends the result TORC_OK once no router has a lease on earlier users, or all nodes have the urgent map. */
+void node_leases_hold_result(struct node_core *node, const struct shard_placement_result *result);
 void node_leases_turn(struct node_core *node);
 uint64_t node_leases_wake_at(const struct node_core *node);
 

@@ -4,15 +4,19 @@
  *
  * A router needs the leases of a majority of the placement group's voters. So once a majority has no lease on an
  * older version left, no router has.
+ *
+ * The result of an urgent change of the map is held too, until all nodes have that map. They push it to their routers.
  */
 #include "lib/access/lease.h"
 #include "shard/node/core/core.h"
+#include "shard/placement/placement.h"
 
 enum {
     POLL_INTERVAL_MS = 5,
     /* Beyond these two a result is dropped. Its sender repeats the change, which is harmless. */
     HELD_MAX = 1024,
     HELD_MS_MAX = 2 * ACCESS_LEASE_HOLD_MS,
+    URGENT_MS_MAX = 500, /* A node that is down must not make the change fail. */
 };
 
 /* It outlasts its route: a router whose connection has broken still serves its clients. */
@@ -21,7 +25,7 @@ struct node_lease {
 };
 
 struct node_held_result {
-    uint64_t route, id, version, until_ms;
+    uint64_t route, id, version, map_version, since_ms;
 };
 
 void node_leases_init(struct node_core *node)
@@ -103,15 +107,15 @@ uint64_t node_leases_obeyed_version(const struct node_core *node)
 
 /* ---- Held results ---- */
 
-void node_leases_hold_result(struct node_core *node, uint64_t route, uint64_t id, uint64_t version)
+void node_leases_hold_result(struct node_core *node, const struct shard_placement_result *result)
 {
     struct node_access *access = &node->access;
     if (access->held_count == HELD_MAX)
         return;
     access->held = base_array_reserve(node->allocator, access->held, &access->held_capacity,
                                       access->held_count + 1, sizeof(*access->held));
-    access->held[access->held_count++] =
-        (struct node_held_result){route, id, version, node->now_ms + HELD_MS_MAX};
+    access->held[access->held_count++] = (struct node_held_result){
+        result->route, result->id, result->users_version, result->urgent_version, node->now_ms};
 }
 
 static uint64_t obeyed_version_of(struct node_core *node, uint32_t id)
@@ -134,6 +138,22 @@ static bool is_obeyed(struct node_core *node, uint64_t version)
     return count > voter_count / 2;
 }
 
+/* Returns whether all peers have the map. If `announces`, tells the others of it. */
+static bool has_spread(struct node_core *node, uint64_t version, bool announces)
+{
+    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
+    bool has_all = true;
+    request.known_version = node->map.version;
+    request.announces = true;
+    for (size_t i = 0; i < node->peer_count; i++) {
+        has_all &= node->peers[i].map_version >= version;
+        if (announces && node->peers[i].map_version < version)
+            node_send(node, node->peers[i].id, 0, WIRE_TYPE_MAP_REQUEST, &request.base,
+                      base_bytes_of(NULL, 0));
+    }
+    return has_all;
+}
+
 /* A voter that lacks the version would fetch the whole record for each poll. It learns of that otherwise. */
 static void poll_voters(struct node_core *node)
 {
@@ -152,11 +172,13 @@ void node_leases_turn(struct node_core *node)
 {
     struct node_access *access = &node->access;
     size_t kept = 0;
+    bool polls = node->now_ms >= node_leases_wake_at(node);
     for (size_t i = 0; i < access->held_count; i++) {
         const struct node_held_result held = access->held[i];
-        if (is_obeyed(node, held.version))
+        if (is_obeyed(node, held.version) && (has_spread(node, held.map_version, polls) ||
+                                              node->now_ms >= held.since_ms + URGENT_MS_MAX))
             node_send_result(node, held.route, held.id, TORC_OK, "", node_place_leader(node));
-        else if (node->now_ms < held.until_ms)
+        else if (node->now_ms < held.since_ms + HELD_MS_MAX)
             access->held[kept++] = held;
     }
     access->held_count = kept;

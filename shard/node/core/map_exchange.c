@@ -97,6 +97,7 @@ void node_take_brought_map(struct node_core *node, const struct wire_envelope *e
 
 void node_handle_map(struct node_core *node, uint32_t from, const Torc__Wire__MapReply *reply)
 {
+    node_find_peer(node, from)->map_version = reply->version;
     take_newer_map(node, reply);
     bring_map(node, from, reply->version);
     node_addresses_exchange(node, from, reply);
@@ -124,13 +125,19 @@ static uint32_t map_peer(const struct node_core *node, uint32_t interval_ms)
 
 /* Asks a peer for a newer map. Members of the placement group ask too: their replica may lag, or may
  * have been removed. */
-static void ask_for_map(struct node_core *node, uint32_t interval_ms)
+static void ask_for_map(struct node_core *node, uint32_t to)
 {
     Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
     request.known_version = node->map.version;
-    uint32_t to = map_peer(node, interval_ms);
     if (to != 0)
         node_send(node, to, 0, WIRE_TYPE_MAP_REQUEST, &request.base, base_bytes_of(NULL, 0));
+}
+
+void node_take_announcement(struct node_core *node, uint32_t from,
+                            const Torc__Wire__MapRequest *request)
+{
+    if (request->announces && node->map.version > 0 && request->known_version > node->map.version)
+        ask_for_map(node, from);
 }
 
 void node_map_turn(struct node_core *node, bool members_change)
@@ -148,5 +155,5 @@ void node_map_turn(struct node_core *node, bool members_change)
         members_change || node_holds(node) ? MAP_BUSY_INTERVAL_MS : NODE_MAP_INTERVAL_MS;
     node->map_at_ms = node->now_ms + interval_ms;
     node_flush_map(node);
-    ask_for_map(node, interval_ms);
+    ask_for_map(node, map_peer(node, interval_ms));
 }

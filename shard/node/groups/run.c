@@ -171,8 +171,9 @@ static void send_placement_results(struct node_core *node, struct shard_placemen
 {
     struct shard_placement_result result;
     while (shard_placement_next_result(placement, &result)) {
-        if (result.users_version != 0 && node->map.feature_level >= CLUSTER_LEVEL_SAFE)
-            node_leases_hold_result(node, result.route, result.id, result.users_version);
+        if ((result.users_version | result.urgent_version) != 0 &&
+            node->map.feature_level >= CLUSTER_LEVEL_SAFE)
+            node_leases_hold_result(node, &result);
         else
             node_send_result(node, result.route, result.id, result.status, result.text,
                              shard_placement_leader_node(placement));

@@ -44,6 +44,7 @@ struct node_pubsub {
     struct shard_sequencer sequencer;
     struct base_generation owner; /* The generation that has the state. None: there is none here. */
     uint64_t term_until_ms;
+    uint64_t map_version;  /* The sequencer has seen it. */
     uint64_t resend_at_ms; /* For a state that belongs to another node by now. */
 };
 
@@ -434,6 +435,9 @@ uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
         return BASE_NEVER;
     leadership_follow(pubsub);
     publisher_turn(pubsub);
+    if (pubsub->map_version != node->map.version)
+        shard_sequencer_follow_map(&pubsub->sequencer, &node->map, node->now_ms);
+    pubsub->map_version = node->map.version;
     uint64_t at_ms = ask(pubsub);
     if (is_sequencer(pubsub) && pubsub->sequencer.due_ms <= node->now_ms)
         shard_sequencer_turn(&pubsub->sequencer, node->now_ms);

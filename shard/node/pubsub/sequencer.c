@@ -66,6 +66,17 @@ static void session_end(struct shard_sequencer *sequencer, struct shard_session 
     *session = sequencer->sessions[--sequencer->count];
 }
 
+void shard_sequencer_follow_map(struct shard_sequencer *sequencer, const struct cluster_map *map,
+                                uint64_t now_ms)
+{
+    for (size_t i = 0; i < sequencer->count; i++) {
+        struct shard_session *at = &sequencer->sessions[i];
+        if (at->address.node != 0 && cluster_map_find_node(map, at->address.node) == NULL &&
+            now_ms < at->heard_ms + WIRE_TICKET_SILENT_MS)
+            at->state.is_bound = false;
+    }
+}
+
 static bool holds_others_up(const struct shard_sequencer *sequencer,
                             const struct shard_session *session)
 {

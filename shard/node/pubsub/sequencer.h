@@ -14,6 +14,7 @@
 #define TORC_SHARD_NODE_PUBSUB_SEQUENCER_H
 
 #include "lib/base/prng.h"
+#include "ring/cluster/map.h"
 #include "shard/node/pubsub/relay.h"
 #include "shard/node/pubsub/tickets.h"
 
@@ -66,6 +67,10 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
                             uint64_t until_ms);
 /* Sends the answers and the messages. Call it from `due_ms` on, and set that to 0 when the relay's topics change. */
 void shard_sequencer_turn(struct shard_sequencer *sequencer, uint64_t now_ms);
+
+/* Call it with each new map. A node that has just left it alive owes nothing, but nobody hears it say so any more. */
+void shard_sequencer_follow_map(struct shard_sequencer *sequencer, const struct cluster_map *map,
+                                uint64_t now_ms);
 
 /* Tells a publisher that this node is not the sequencer. `leader` may be 0. */
 void shard_sequencer_redirect(const struct shard_sequencer *sequencer,

@@ -12,6 +12,7 @@
 #include "shard/node/groups/groups.h"
 #include "shard/node/status/status_int.h"
 #include "lib/wire/status_counters.h"
+#include "shard/node/usage/databases.h"
 
 enum { STATUS_REPLICAS_MAX = 4096 };
 
@@ -446,7 +447,12 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.hot = extras.hot ? node_hot_report_new(facts->hot, node->now_ms) : NULL;
     if (extras.usage)
         node_status_add_usage(node, &reply);
+    struct node_databases databases =
+        message.is_brief ? (struct node_databases){0} : node_databases_new(node);
+    reply.databases = databases.list;
+    reply.n_databases = databases.count;
     node_send(node, 0, route, WIRE_TYPE_STATUS, &reply.base, base_bytes_of(NULL, 0));
+    node_databases_free(node, &databases);
     node_status_free_usage(node, &reply);
     node_hot_report_free(facts->hot, reply.hot);
     node_routers_message_free(facts->routers, reply.routers);

@@ -1,7 +1,7 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# Tells the bytes and the load of vnodes, and paces the recounts of bytes. Pure.
+# Tells the bytes and the load of vnodes, judges quotas, and paces the recounts of bytes. Pure.
 cc_library(
     name = "usage",
     srcs = glob(["*.c"]),

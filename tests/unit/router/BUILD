@@ -234,7 +234,7 @@ cc_library(
     testonly = True,
     srcs = ["two_routers.c"],
     hdrs = ["two_routers.h"],
-    visibility = ["//tests/unit/shard:__pkg__"],
+    visibility = ["//tests/unit/shard:__subpackages__"],
     deps = [
         ":small_router",
         "//lib/base:criterion",

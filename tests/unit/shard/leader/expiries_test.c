@@ -130,3 +130,15 @@ Test(shard_expiries, a_write_to_several_shards_comes_after_the_event_of_an_expir
         cr_assert(expired != NULL && added > expired, "%s", listener->outputs[0]);
     }
 }
+
+/* The router reads the target's clock after the key has expired by that of the source. */
+Test(shard_expiries, a_key_that_moves_at_its_expiry_gets_its_event)
+{
+    cr_assert(strstr(two_ask(listener, 0, "SUBSCRIBE __keyevent@1__:expired"), "subscribe"));
+    cr_assert_str_eq(two_ask(writer, 0,
+                             "EVAL \"redis.call('set', 'k', 1, 'px', 1) for i = 1, 5 do "
+                             "redis.call('get', i) end return redis.call('move', 'k', 1)\" 0"),
+                     ":1\r\n");
+    two_run(300);
+    cr_assert(strstr(listener->outputs[0], "__keyevent@1__:expired"));
+}

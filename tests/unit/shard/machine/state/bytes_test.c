@@ -197,6 +197,37 @@ Test(shard_bytes, older_data_is_counted_between_writes)
     (void)expect_bytes_of_rows();
 }
 
+static void expect_databases(uint64_t zero, uint64_t one)
+{
+    uint64_t bytes[BASE_DATABASES_MAX];
+    cr_assert(shard_bytes_of_databases(fixture.machine, bytes));
+    cr_assert(bytes[0] == zero && bytes[1] == one, "%llu and %llu", (unsigned long long)bytes[0],
+              (unsigned long long)bytes[1]);
+}
+
+/* The journal of an older level has no databases. So the raise needs a recount, and then no start does. */
+Test(shard_bytes, databases_are_counted_after_a_raise)
+{
+    uint8_t key[BASE_KEY_HEAD_SIZE + 1];
+    uint64_t bytes[BASE_DATABASES_MAX];
+    struct wire_op op = op_put("k", "one");
+    start_at(&fixture, CLUSTER_LEVEL_SAFE - 1);
+    (void)fixture_do_op(&fixture, op);
+    op.key = base_key_write(key, 1 /* database */, op.key);
+    (void)fixture_do_op(&fixture, op);
+    expect_databases(4, BASE_KEY_HEAD_SIZE + 4);
+    fixture_reopen(&fixture);
+    cr_assert_not(shard_bytes_of_databases(fixture.machine, bytes));
+    fixture.level = CLUSTER_LEVEL_SAFE;
+    (void)fixture_do_op(&fixture, op_append("k", "!"));
+    cr_assert(shard_bytes_need_recount(fixture.machine));
+    shard_bytes_recount_step(fixture.machine);
+    op.value = base_bytes_text("three");
+    (void)fixture_do_op(&fixture, op);
+    fixture_reopen(&fixture);
+    expect_databases(5, BASE_KEY_HEAD_SIZE + 6);
+}
+
 static void put_many(unsigned count)
 {
     enum { BATCH = 50 };

@@ -115,3 +115,17 @@ Test(sequencer, the_stream_is_bounded)
     with_relays_run(1000);
     cr_assert(with_relays.is_closed[0]);
 }
+
+/* Nodes 4 and 5 have left the map. Only the second one had fallen silent before, and may have lost events. */
+Test(sequencer, a_node_that_leaves_the_map_alive_owes_nothing)
+{
+    struct cluster_map_node nodes[] = {{.id = 3}};
+    struct shard_session sessions[] = {
+        {.state.is_bound = true, .address.node = 3, .heard_ms = 9000},
+        {.state.is_bound = true, .address.node = 4, .heard_ms = 9000},
+        {.state.is_bound = true, .address.node = 5, .heard_ms = 7000}};
+    shard_sequencer_follow_map(&(struct shard_sequencer){.sessions = sessions, .count = 3},
+                               &(struct cluster_map){.nodes = nodes, .node_count = 1}, 9500);
+    cr_assert(sessions[0].state.is_bound && !sessions[1].state.is_bound &&
+              sessions[2].state.is_bound);
+}

@@ -18,3 +18,11 @@ load("//tests:defs.bzl", "torc_unit_test")
         "report_test",
     ]
 ]
+
+torc_unit_test(
+    name = "databases_test",
+    deps = [
+        "//shard/node/usage",
+        "//tests/unit/router:two_routers",
+    ],
+)

@@ -25,6 +25,8 @@ enum condition {
     HAS_TIME = 1 << 3,
     JUMPED_BACK = 1 << 4,
     AWAITED = 1 << 5, /* It is a write in doubt, and a leader can tell its outcome later. */
+    /* It has saved time to learn its outcome. Another leader may remember what this one has forgotten. */
+    SAVED_TIME = 1 << 6,
 };
 
 /* Whether a copy of the request may have run, or may still run, after this refusal. */
@@ -99,6 +101,8 @@ static const struct refusal refusals[] = {
     {WIRE_TOO_LATE,   WIRE_LATE_NEVER_RAN, HAS_TIME,                RENEW,         RULED_OUT, WIRE_CAUSE_RETRIES, NULL},
     {WIRE_TOO_LATE,   WIRE_LATE_NEVER_RAN, ALWAYS,                  END_LATE,      RULED_OUT, WIRE_CAUSE_RETRIES,
      "the request arrived too late"},
+    {WIRE_TOO_LATE,   WIRE_LATE_FORGOTTEN, AWAITED | SAVED_TIME,    ASK_AGAIN,     AS_BEFORE, WIRE_CAUSE_RETRIES,
+     "the request arrived too late"},
     {WIRE_TOO_LATE,   WIRE_LATE_FORGOTTEN, ALWAYS,                  END_LATE,      AS_BEFORE, WIRE_CAUSE_RETRIES,
      "the request arrived too late"},
     {WIRE_TOO_LATE,   ANY,                 AWAITED,                 ASK_AGAIN,     AS_BEFORE, WIRE_CAUSE_RETRIES,
@@ -145,6 +149,8 @@ static unsigned conditions_of(const struct router_courier *courier,
     if ((jump_ms > CLOCK_JUMP_MS && request->extension_count == 0) ||
         may_use_saved_time(courier, request))
         conditions |= HAS_TIME;
+    if (request->saves_time && request->extension_count == 0)
+        conditions |= SAVED_TIME;
     if (jump_ms < -CLOCK_JUMP_MS)
         conditions |= JUMPED_BACK;
     return conditions;

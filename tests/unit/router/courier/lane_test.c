@@ -220,6 +220,18 @@ Test(lane, without_an_overload_a_write_with_a_hard_deadline_uses_the_time_that_i
     cr_assert_eq(rig.outcome, ROUTER_ANSWERED);
 }
 
+Test(lane, a_write_with_a_hard_deadline_is_not_given_up_early_if_one_leader_has_forgotten_it)
+{
+    (void)hard_write_ms();
+    refuse(1, WIRE_NO_ANSWER, 0, 1);
+    cr_assert_eq(sent(3800), 1);
+    refuse(1, WIRE_TOO_LATE, WIRE_LATE_FORGOTTEN, 3801);
+    cr_assert_eq(rig.outcome, 0);
+    cr_assert_eq(sent(50), 1);
+    answer(WIRE_DONE, 1);
+    cr_assert_eq(rig.outcome, ROUTER_ANSWERED);
+}
+
 Test(lane, a_write_that_only_asks_for_its_outcome_passes_a_full_window)
 {
     (void)hard_write_ms();

@@ -153,6 +153,7 @@ void shard_node_stored(struct shard_node *node, struct shard_log_batch *log, uin
     node_set_time(core, now_ms);
     node_log_stored(core, batch);
     node_pulse_stored(node->health, log);
+    node_trim_stored(node->repair, log);
     if (--node->status.log_wait.batches == 0)
         node->status.log_wait.ended_ms += core->now_ms - node->status.log_wait.since_ms;
     for (size_t i = 0; i < log->part_count; i++) {

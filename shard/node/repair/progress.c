@@ -12,6 +12,7 @@ enum {
     /* Most catch-ups end sooner. They slow no writer, and the status shows them only if they have SHOWN_BYTES. */
     MEASURED_MS = 1000,
     SHOWN_BYTES = 16 << 20,
+    LEFT_BYTES = 1 << 20, /* So small a backlog slows no writer, however slow the disk is. */
     /* The floor that a follower knows is some heartbeats old. Writers that were freed when the replica reaches it
      * could outrun the replica again, before it gets its entries from the leader's memory. */
     SETTLE_MS = 2000,
@@ -205,6 +206,17 @@ void node_progress_begin_catch_up(struct node_repair *repair, struct node_replic
     node_wake_replica(replica); /* Its turn finds out whether there is anything to learn. */
 }
 
+/* No log drops entries above the majority's floor. After a start, that floor is 0 until a leader tells it.
+ *
+ * A whole window of decided entries may still wait for a slow disk. Nothing else slows writers for a learner, so it
+ * would never get its vote. But under load a disk with long syncs always lacks some entries, so a second's work may be left. */
+static bool has_caught_up(const struct node_progress *own, const struct consensus_info *info)
+{
+    return info->majority_floor != 0 && info->decided >= info->majority_floor &&
+           (info->applied >= info->majority_floor ||
+            own->behind_bytes <= base_max(measured_speed(own), LEFT_BYTES));
+}
+
 void node_progress_replica_ran(struct node_repair *repair, struct node_replica *replica,
                                const struct consensus_info *info)
 {
@@ -213,9 +225,7 @@ void node_progress_replica_ran(struct node_repair *repair, struct node_replica *
         own->durable = info->durable;
         own->advanced_ms = repair->node->now_ms;
     }
-    /* No log drops entries above the majority's floor. After a start, that floor is 0 until a leader tells it. */
-    if (own->ends_at_ms == BASE_NEVER && info->majority_floor != 0 &&
-        info->decided >= info->majority_floor)
+    if (own->ends_at_ms == BASE_NEVER && has_caught_up(own, info))
         own->ends_at_ms = repair->node->now_ms + (measured_speed(own) != 0 ? SETTLE_MS : 0);
     if (replica->repair->rebuild.is_needed || replica->trouble_stays || replica->is_stopped ||
         info->contradicted_by != 0 || own->ends_at_ms <= repair->node->now_ms)

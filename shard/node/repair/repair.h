@@ -76,6 +76,8 @@ void node_space_take_report(struct node_repair *repair, uint32_t from,
 /* trim.c */
 /* Takes the size of the log, as the driver has measured it. */
 void node_trim_log_size(struct node_repair *repair, uint64_t bytes);
+/* Counts a batch that the log has synced. A follower takes entries far ahead of its disk, so only these show its speed. */
+void node_trim_stored(struct node_repair *repair, const struct shard_log_batch *batch);
 /* Trims the log if that is due. Call it in every turn, after the replicas have run. Returns when it is due again. */
 uint64_t node_trim_turn(struct node_repair *repair);
 

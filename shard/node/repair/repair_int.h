@@ -108,8 +108,8 @@ struct node_replica_repair {
     struct node_rebuild rebuild;
     struct node_snapshot_room room;
     struct node_progress progress;
-    uint64_t
-        logged_bytes; /* Its records in the log. They count only while the node takes part in a rebuild. */
+    /* Its synced records in the log. They count only while the node takes part in a rebuild. */
+    uint64_t logged_bytes;
     struct shard_snapshot_counts snapshots;
     const char *change_obstacle; /* Static text, or NULL. */
 };

@@ -25,25 +25,15 @@ void node_trim_log_size(struct node_repair *repair, uint64_t bytes)
     repair->log_is_large = is_large && node->now_ms >= repair->keep_until_ms;
 }
 
-static void count_logged(const struct node_core *node)
+void node_trim_stored(struct node_repair *repair, const struct shard_log_batch *batch)
 {
-    const struct shard_log_batch *batch = node->turn.log;
+    if (repair->backlogs.count == 0 && repair->progress_at_ms == BASE_NEVER)
+        return;
     for (size_t i = 0; i < batch->record_count; i++) {
-        struct node_replica *replica = node_find_replica(node, batch->records[i].group);
+        struct node_replica *replica = node_find_replica(repair->node, batch->records[i].group);
         if (replica != NULL && replica->repair != NULL)
             replica->repair->logged_bytes += store_record_size(&batch->records[i]);
     }
-}
-
-/* Returns the last slot that a log which is too large may drop. A replica that lacks it will write a
- * snapshot over its state, so a majority must have it without that one. */
-static uint64_t droppable_slot(const struct node_repair *repair, const struct node_replica *replica,
-                               const struct consensus_info *info)
-{
-    if (repair->backlogs.given_up == replica->replica)
-        return info->majority_floor;
-    /* A snapshot is of no use without the entries after it. */
-    return base_min(info->majority_floor, node_backlogs_slot(repair, replica));
 }
 
 /* Whether the group has a member that is to be replaced, or that is still to be built. Such a repair may wait for
@@ -71,7 +61,11 @@ static bool is_too_large(const struct node_repair *repair, const struct node_rep
 /* Returns the slot up to which the log may drop the replica's entries. They must be in the flushed
  * state, and every member must have them. While the log is too large, a quarter of the other
  * entries goes too, oldest first: a member that lags only a little finds what it still needs, and
- * one that lags more gets a snapshot. */
+ * one that lags more gets a snapshot. That one writes over its state, so a majority must have
+ * the entries without it.
+ *
+ * A snapshot is of no use without the entries after it. Even the floor may be above the snapshot's
+ * slot: it dates from before the new member, and the sender may not have applied it yet. */
 static uint64_t trim_slot(const struct node_repair *repair, const struct node_replica *replica)
 {
     struct consensus_info info;
@@ -80,10 +74,12 @@ static uint64_t trim_slot(const struct node_repair *repair, const struct node_re
     if (info.floor <= replica->trimmed && !is_large)
         return replica->trimmed;
     uint64_t flushed = node_replica_flushed(replica);
+    uint64_t backlog = repair->backlogs.given_up == replica->replica
+                           ? UINT64_MAX
+                           : node_backlogs_slot(repair, replica);
     uint64_t slot = flushed < info.floor && !TORC_MUTANT(TRIM_BEFORE_FLUSH) ? flushed : info.floor;
-    if (slot < replica->trimmed)
-        slot = replica->trimmed;
-    uint64_t droppable = droppable_slot(repair, replica, &info);
+    slot = base_max(base_min(slot, backlog), replica->trimmed);
+    uint64_t droppable = base_min(info.majority_floor, backlog);
     uint64_t last = flushed < droppable || TORC_MUTANT(TRIM_BY_OWN_STATE) ? flushed : droppable;
     if (is_large && last > slot)
         slot += (last - slot) / 4;
@@ -93,8 +89,6 @@ static uint64_t trim_slot(const struct node_repair *repair, const struct node_re
 uint64_t node_trim_turn(struct node_repair *repair)
 {
     struct node_core *node = repair->node;
-    if (repair->backlogs.count > 0 || repair->progress_at_ms != BASE_NEVER)
-        count_logged(node);
     if (node->now_ms < repair->trim_at_ms)
         return repair->trim_at_ms;
     repair->trim_at_ms = node_next_tick(node, NODE_TRIM_INTERVAL_MS);

@@ -666,6 +666,9 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
 
 void shard_service_run_group(struct shard_service *service, struct shard_turn *turn)
 {
+    /* Even a tiny entry takes time and memory. After a hang of the disk, each shard has a whole window of them. */
+    enum { TURN_ENTRIES_MAX = 2048 };
+    const uint64_t entry_work = shard_work_max(turn->work_max) / TURN_ENTRIES_MAX;
     enum shard_group_event event;
     struct shard_group_output output;
     struct consensus_info info;
@@ -676,7 +679,7 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
         if (event == SHARD_GROUP_DECIDED) {
             shard_expiries_applying(&service->expiries, &output.apply);
             enum torc_status status = service_fetch_apply(service, &output, turn->now_ms);
-            shard_turn_add_work(turn, shard_machine_take_work(service->machine));
+            shard_turn_add_work(turn, entry_work + shard_machine_take_work(service->machine));
             shard_group_applied(service->group, status);
         } else if (event == SHARD_GROUP_APPLIED) {
             take_outcomes(service, turn);

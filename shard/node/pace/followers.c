@@ -105,6 +105,20 @@ static uint64_t floor_rate(const struct shard_followers_facts *facts,
     return free_rate / 2 * facts->shard_count / follower->shard_count;
 }
 
+/* A probe may take the room of all shards, and a window of writes is still under way when it ends. With a few shards,
+ * that outweighs what a slow follower gains between the probes. So the shard makes up for it until the next probe. */
+static struct shard_limit after_excess(struct shard_followers *followers,
+                                       const struct shard_followers_facts *facts,
+                                       struct shard_limit limit)
+{
+    uint64_t rate = limit.bytes_per_second, ms = base_min(facts->passed_ms, PROBE_PAUSE_MS);
+    followers->excess_size =
+        base_min(base_excess(followers->excess_size + facts->own_size, rate * ms / 1000),
+                 rate / 2 * PROBE_PAUSE_MS / 1000);
+    return shard_limit_of(limit.cause, limit.node,
+                          rate - followers->excess_size * 1000 / PROBE_PAUSE_MS);
+}
+
 struct shard_limit shard_followers_update(struct shard_followers *followers,
                                           const struct shard_followers_facts *facts)
 {
@@ -124,10 +138,13 @@ struct shard_limit shard_followers_update(struct shard_followers *followers,
                                                      limit_of(follower, follower->lag_rate));
         if (limit.cause == SHARD_LIMIT_NONE)
             continue;
-        uint64_t rate_min =
-            followers->is_probing ? rate_max : floor_rate(facts, follower, free_rate);
+        uint64_t rate_min = floor_rate(facts, follower, free_rate);
         slowest = shard_limit_lower(
             slowest, limit.bytes_per_second < rate_min ? limit_of(follower, rate_min) : limit);
     }
-    return slowest;
+    struct shard_limit limit = after_excess(followers, facts, slowest);
+    if (!followers->is_probing || slowest.cause == SHARD_LIMIT_NONE)
+        return limit;
+    return shard_limit_of(SHARD_LIMIT_FOLLOWER, slowest.node,
+                          base_max(slowest.bytes_per_second, rate_max));
 }

@@ -8,7 +8,7 @@
  * A measured rate may only be what clients wanted at that time, and they may want far more now. So the first write that
  * waits begins a probe, and further probes follow every few seconds. Most probes are short, and last a whole second only
  * if the rate is far above the known one. A probe shows only a burst, whose compactions come later, so the rate that
- * the leader's own store can keep up is an upper bound.
+ * the leader's own store can keep up is an upper bound. The bytes of a probe count towards the shard's limit.
  *
  * A shard that probes gets all the room that the other shards of its disks leave. So the leader measures the rate of its
  * whole node, and takes a shard's part of that. Otherwise the halves of several shards would add up to more than half.
@@ -35,6 +35,7 @@ struct shard_followers_facts {
     bool is_writing;       /* The shard has entries under way. */
     /* Since the last update: */
     uint64_t passed_ms, stored_size; /* All shards of this node count. */
+    uint64_t own_size;               /* The part that this shard has stored. */
     bool has_waited;                 /* A write has waited for SHARD_LIMIT_FOLLOWER. */
 };
 
@@ -45,7 +46,8 @@ struct shard_followers {
     bool period_has_waited;
     bool is_probing;
     uint32_t probe_count;
-    uint64_t pause_ms; /* The time until the next probe may begin. */
+    uint64_t pause_ms;    /* The time until the next probe may begin. */
+    uint64_t excess_size; /* The shard has stored so much more than its limit. */
 };
 
 struct shard_limit shard_followers_update(struct shard_followers *followers,

@@ -161,7 +161,9 @@ static uint64_t catch_up_ms(const struct shard_lag *lag, uint64_t missing_size, 
     uint64_t estimate_ms = base_min(scaled(missing_size, 1000, speed), CATCH_UP_MS_MAX);
     /* A new leader has not seen how long a lag has lasted, so it trusts the estimate sooner. */
     uint64_t trusted_ms = lag->has_kept_up ? MONITOR_BEHIND_MS : 2 * SHARD_LAG_KEEPS_UP_MS;
-    return timed_ms >= trusted_ms ? estimate_ms : base_min(estimate_ms, timed_ms);
+    /* A lag that grows is longer than the time for any one goal, since it has grown while the follower worked on that. */
+    return timed_ms >= trusted_ms ? estimate_ms
+                                  : base_min(estimate_ms, lag->last_goal_ms + lag->goal.waited_ms);
 }
 
 /* Writers get less than the follower's speed until the backlog is gone. They get two thirds of that speed for a long

@@ -9,7 +9,7 @@
  *
  * It also divides the bytes that the follower lacks by the follower's speed. The speed counts only while the follower
  * has a backlog, since otherwise it would show what clients send, and not what the follower can take. A short stall
- * makes this estimate far too long. So the time for the goal bounds it, until that time is long itself.
+ * makes this estimate far too long. So the time for the last two goals bounds it, until one goal takes long itself.
  */
 #ifndef TORC_SHARD_NODE_PACE_LAG_H
 #define TORC_SHARD_NODE_PACE_LAG_H

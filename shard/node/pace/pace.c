@@ -22,6 +22,7 @@ struct leading {
 
 struct node_replica_pace {
     uint64_t stored_total, held_total_ms; /* As of the last turn. */
+    uint64_t stored_size;                 /* Since the turn before. */
     struct leading *leading;              /* NULL unless the replica leads. */
 };
 
@@ -71,6 +72,7 @@ static void measure(const struct node_core *node, struct node_replica *replica, 
     uint64_t size = rise_of(&state->stored_total, shard_group_stored_size(replica->consensus));
     replica->stored_rate =
         (replica->stored_rate * AVERAGE_MS + size * 1000) / (AVERAGE_MS + usage->passed_ms);
+    state->stored_size = size;
     usage->stored_size += size;
     usage->total_rate += replica->stored_rate;
     if (replica->stored_rate > usage->busiest_rate)
@@ -175,10 +177,11 @@ static uint64_t count_busy_shards(const struct node_core *node, const struct usa
 /* ---- The shards that this node leads ---- */
 
 /* A lag does harm long before the follower falls off the log: if another node fails, the shard waits until the
- * follower has caught up. So writers slow down for a lag of two seconds, or sooner if the log holds few seconds. */
+ * follower has caught up. The lag may double before the limit takes effect, and that wait must stay well below the
+ * timeout of requests. So writers slow down for a lag of 1.5 s, or sooner if the log holds few seconds. */
 static uint64_t paced_from_ms(const struct node_core *node, const struct usage *usage)
 {
-    enum { MS_MAX = 2000, LOG_SHARE = 4 };
+    enum { MS_MAX = 1500, LOG_SHARE = 4 };
     uint64_t ms = node->config.log_size_max / LOG_SHARE * 1000 / (usage->total_rate + 1);
     return ms > MS_MAX ? MS_MAX : ms > SHARD_LAG_KEEPS_UP_MS ? ms : SHARD_LAG_KEEPS_UP_MS;
 }
@@ -276,6 +279,7 @@ static struct shard_pacing lead(struct node_core *node, struct node_replica *rep
                                           .lasting_rate = usage->lasting_rate,
                                           .passed_ms = usage->passed_ms,
                                           .stored_size = usage->stored_size,
+                                          .own_size = state->stored_size,
                                           .has_waited = pacing.held_ms > 0 &&
                                                         pacing.limit.cause == SHARD_LIMIT_FOLLOWER};
     list_followers(node, replica, &facts);

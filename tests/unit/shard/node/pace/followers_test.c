@@ -16,6 +16,7 @@ static uint64_t run_steps(uint64_t steps, uint64_t demand)
         struct shard_limit limit = shard_followers_update(&followers, &facts);
         facts.has_waited = limit.cause != SHARD_LIMIT_NONE && limit.bytes_per_second < demand;
         facts.stored_size = (facts.has_waited ? limit.bytes_per_second : demand) / 10;
+        facts.own_size = facts.stored_size;
         facts.is_writing = demand > 0;
         total += facts.stored_size;
     }
@@ -27,12 +28,12 @@ static uint64_t run(uint64_t seconds, uint64_t demand)
     return run_steps(seconds * 10, demand);
 }
 
-/* The probes add a little. The rate returns when the follower has caught up. */
+/* The probes add nothing. The rate returns when the follower has caught up. */
 Test(followers, a_slow_log_is_followed)
 {
     (void)run(2, 100 * MB);
     facts.live[1].lag_rate = 60 * MB;
-    cr_assert_eq(run(100, 100 * MB), 64);
+    cr_assert_eq(run(100, 100 * MB), 60);
     facts.live[1].lag_rate = 0;
     cr_assert_eq(run(10, 100 * MB), 100);
 }
@@ -43,7 +44,7 @@ Test(followers, one_follower_costs_at_most_half)
     facts.live[1].share = MB;
     (void)run(10, 2 * MB);
     (void)run(20, 100 * MB);
-    cr_assert_eq(run(100, 100 * MB), 55);
+    cr_assert_eq(run(100, 100 * MB), 50);
 }
 
 Test(followers, a_new_leader_keeps_half_at_once)
@@ -116,7 +117,7 @@ Test(followers, a_burst_is_not_the_rate_of_the_majority)
     (void)run(2, 100 * MB);
     facts.lasting_rate = 25 * MB;
     facts.live[1].share = 15 * MB;
-    cr_assert_eq(run(100, 100 * MB), 16);
+    cr_assert_eq(run(100, 100 * MB), 15);
 }
 
 /* The follower has an equal disk, and two further leaders write to it. */
@@ -126,9 +127,10 @@ Test(followers, a_follower_with_more_shards_has_a_lower_floor)
     facts.shard_count = 1;
     facts.live[1].shard_count = 3;
     facts.live[1].share = 30 * MB;
-    cr_assert_eq(run(100, 90 * MB), 36); /* 30, and 90 for a tenth of the time. */
+    cr_assert_eq(run(100, 90 * MB), 30);
     facts.live[1].share = MB;
-    cr_assert_eq(run(100, 90 * MB), 22); /* 15, likewise. */
+    cr_assert_eq(run(100, 90 * MB),
+                 16); /* 15, but the pauses make up for at most half of their rate. */
 }
 
 /* Two shards share the disks, and each had all of their 100 MB/s while the other one waited. */

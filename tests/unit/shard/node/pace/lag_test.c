@@ -127,6 +127,15 @@ Test(lag, a_slower_follower_is_followed_and_never_behind)
     cr_assert_gt(sizes[facts.last], UINT64_C(3000) * 58 * KB);
 }
 
+/* A failover stops the writes for as long as the follower needs for all that it lacks. */
+Test(lag, a_growing_lag_slows_the_writers_before_it_is_three_seconds)
+{
+    run(10, 50, 60);
+    while (lag.rate_max == 0)
+        run(1, 100, 60);
+    cr_assert_lt(missing_size(), UINT64_C(30) * 60 * KB);
+}
+
 /* The follower's first step after each stall is small, and its speed under the light load was only the demand. */
 Test(lag, a_stall_or_a_burst_is_no_long_lag)
 {

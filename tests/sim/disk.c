@@ -152,17 +152,27 @@ static void limit_append(struct sim *sim, struct sim_host *host)
     job->write_count = count;
 }
 
+static uint64_t job_size(const struct sim_job *job)
+{
+    uint64_t size = 0;
+    for (size_t i = 0; i < job->write_count; i++)
+        size += batch_size(job->writes[i]);
+    return size;
+}
+
+uint64_t disk_waiting_size(const struct sim_host *host)
+{
+    return job_size(&host->next_job);
+}
+
 /* Returns how long the node's volume takes for the current job's records. */
 static uint64_t volume_wait_us(const struct sim *sim, struct sim_host *host)
 {
     const struct sim_job *job = &host->current_job;
-    uint64_t size = 0;
     if (host->volume.config.disk_rate == 0 || job->write_count == 0)
         return 0;
-    for (size_t i = 0; i < job->write_count; i++)
-        size += batch_size(job->writes[i]);
     volume_advance(&host->volume, sim->now_us);
-    return volume_append(&host->volume, size, sim->now_us) - sim->now_us;
+    return volume_append(&host->volume, job_size(job), sim->now_us) - sim->now_us;
 }
 
 /* Gives the storage thread all work that waits. It is done after a drawn time. */

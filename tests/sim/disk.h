@@ -69,6 +69,8 @@ void disk_format(struct sim *sim, struct sim_host *host);
 bool disk_open(struct sim *sim, struct sim_host *host, uint64_t *ret_batch);
 /* Queues the disk work of a node's turn. */
 void disk_submit(struct sim *sim, struct sim_host *host, const struct shard_node_ready *ready);
+/* The bytes of the records that wait for the storage thread. */
+uint64_t disk_waiting_size(const struct sim_host *host);
 /* Frees a batch of a node that ends before it hears of the write. NULL is a no-op. */
 void disk_drop(struct sim *sim, struct shard_log_batch *batch);
 void disk_ask_facts(struct sim *sim, struct sim_host *host);

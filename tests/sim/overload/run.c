@@ -215,21 +215,19 @@ static void mount_volumes(struct sim *sim, uint32_t follower)
 }
 
 /* A short calm leaves work for later compactions. So its writes count for as long as the busiest volume
- * needs for them in all. */
+ * needs for them in all. A node with a slow disk, or with more shards than its peers, may have fallen behind meanwhile,
+ * which it must not do for long. So the records that wait for its log count too, with the rows that they will write. */
 static void measure_calm(struct run *run)
 {
     struct sim *sim = run->sim;
     run->offer = (struct load_offer){.under_way = CALM_WRITES};
     struct phase calm = run_phase(run, "calm", CALM_SECONDS);
     uint64_t cost_us = calm.seconds * SECOND_US;
-    for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        const struct volume *volume = &sim->hosts[i].volume;
-        /* A slow follower has yet to write some of what its leader has written. */
-        const struct volume *due = sim->options.overload.limit == OVERLOAD_FOLLOWER
-                                       ? &sim->hosts[sim->leaders[1] - 1].volume
-                                       : volume;
-        cost_us = greater(cost_us,
-                          volume_cost_us(&volume->config, due->logged_bytes, due->written_bytes));
+    const struct volume *leader = &sim->hosts[sim->leaders[1] - 1].volume;
+    for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        uint64_t logged = host->volume.logged_bytes + disk_waiting_size(host);
+        uint64_t written = logged * leader->written_bytes / greater(leader->logged_bytes, 1);
+        cost_us = greater(cost_us, volume_cost_us(&host->volume.config, logged, written));
     }
     run->brief_rate = greater(calm.counts.acknowledged / calm.seconds, 1);
     run->calm_rate = greater(calm.counts.acknowledged * SECOND_US / cost_us, 1);

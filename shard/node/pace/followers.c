@@ -106,7 +106,8 @@ static uint64_t floor_rate(const struct shard_followers_facts *facts,
 }
 
 /* A probe may take the room of all shards, and a window of writes is still under way when it ends. With a few shards,
- * that outweighs what a slow follower gains between the probes. So the shard makes up for it until the next probe. */
+ * that outweighs what a slow follower gains between the probes. So the shard makes up for it until the next probe.
+ * It need not go below a follower's share, since that falls by itself when the shard stores too much. */
 static struct shard_limit after_excess(struct shard_followers *followers,
                                        const struct shard_followers_facts *facts,
                                        struct shard_limit limit)
@@ -115,8 +116,12 @@ static struct shard_limit after_excess(struct shard_followers *followers,
     followers->excess_size =
         base_min(base_excess(followers->excess_size + facts->own_size, rate * ms / 1000),
                  rate / 2 * PROBE_PAUSE_MS / 1000);
-    return shard_limit_of(limit.cause, limit.node,
-                          rate - followers->excess_size * 1000 / PROBE_PAUSE_MS);
+    uint64_t left = rate - followers->excess_size * 1000 / PROBE_PAUSE_MS;
+    for (uint32_t i = 0; i < facts->live_count; i++) {
+        if (facts->live[i].node == limit.node && facts->live[i].share <= rate)
+            left = base_max(left, facts->live[i].share);
+    }
+    return shard_limit_of(limit.cause, limit.node, left);
 }
 
 struct shard_limit shard_followers_update(struct shard_followers *followers,

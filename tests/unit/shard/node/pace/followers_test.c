@@ -117,7 +117,7 @@ Test(followers, a_burst_is_not_the_rate_of_the_majority)
     (void)run(2, 100 * MB);
     facts.lasting_rate = 25 * MB;
     facts.live[1].share = 15 * MB;
-    cr_assert_eq(run(100, 100 * MB), 15);
+    cr_assert_eq(run(100, 100 * MB), 16);
 }
 
 /* The follower has an equal disk, and two further leaders write to it. */
@@ -127,7 +127,7 @@ Test(followers, a_follower_with_more_shards_has_a_lower_floor)
     facts.shard_count = 1;
     facts.live[1].shard_count = 3;
     facts.live[1].share = 30 * MB;
-    cr_assert_eq(run(100, 90 * MB), 30);
+    cr_assert_eq(run(100, 90 * MB), 36); /* 30, and 90 for a tenth of the time. */
     facts.live[1].share = MB;
     cr_assert_eq(run(100, 90 * MB),
                  16); /* 15, but the pauses make up for at most half of their rate. */

@@ -27,7 +27,8 @@ struct reply_row {
     uint64_t until_us;            /* Until then the keys get no other row. */
     bool hands_out;               /* The replies have had data of which they were the only copy. */
     uint64_t recall_at_us;        /* Not BASE_NEVER: no answer can make the recall needless. */
-    uint64_t ticket;              /* For the recall. 0: there is none. */
+    struct base_builder recalled; /* The row's last value, while its replies wait for the ticket. */
+    uint64_t ticket;              /* 0: there is none. */
     struct router_list handovers; /* They have no outcome yet. The oldest is first. */
     struct router_link link;
 };
@@ -67,6 +68,7 @@ static void row_free(const struct base_allocator *allocator, struct router_trans
     while (row->handovers.first != NULL)
         handover_free(allocator, row->handovers.first->item);
     router_list_remove(&all->reply_rows, &row->link);
+    base_builder_fini(&row->recalled);
     base_free(allocator, row, sizeof(*row));
 }
 
@@ -229,17 +231,18 @@ static void recall_done(struct router *router, struct router_call *call, uint32_
     for (const struct router_link *at = row->handovers.first, *next; at != NULL; at = next) {
         struct router_handover *handover = at->item;
         next = at->next;
-        if (has_value)
-            handover_end(router, handover, replies_find(old.bytes, handover->number), NULL);
-        else if (!may_repeat || !needs_outcome(router, handover))
-            handover_end(router, handover, base_bytes_of(NULL, 0), &unknown);
+        if (has_value ? replies_find(old.bytes, handover->number).size == 0
+                      : !may_repeat || !needs_outcome(router, handover))
+            handover_end(router, handover, base_bytes_of(NULL, 0), has_value ? NULL : &unknown);
     }
+    if (has_value)
+        base_builder_append(&row->recalled, old.bytes);
 }
 
 /* BASE_NEVER: nothing is to be recalled now. A router that drains hears no answers. */
 static uint64_t recall_at_us(const struct router *router, const struct reply_row *row)
 {
-    if (row->handovers.first == NULL || row->call.pending > 0)
+    if (row->handovers.first == NULL || row->call.pending > 0 || row->recalled.size > 0)
         return BASE_NEVER;
     const struct router_handover *oldest = row->handovers.first->item;
     return row->recall_at_us != BASE_NEVER ? row->recall_at_us
@@ -248,7 +251,8 @@ static uint64_t recall_at_us(const struct router *router, const struct reply_row
 }
 
 /* The home's commits with messages hold a ticket on the row until those are out. A reply from the row must not come
- * sooner, or the client's next message would overtake them. */
+ * sooner, or the client's next message would overtake them. Transactions that have not run need no ticket, so they
+ * do not wait for a sequencer that was lost together with the home. */
 static bool has_ticket(struct router *router, struct reply_row *row)
 {
     struct wire_publisher *publisher = router_relay_publisher(router->relay);
@@ -298,7 +302,8 @@ static void row_create(struct router *router, const struct router_transaction *t
     *row = (struct reply_row){.home = home->router,
                               .rank = home->rank,
                               .until_us = router->now_us + ROW_USE_US,
-                              .recall_at_us = BASE_NEVER};
+                              .recall_at_us = BASE_NEVER,
+                              .recalled = base_builder_empty(router->allocator)};
     for (int i = 0; i < NAME_TRIES; i++) {
         (void)router_reply_key_write(row->key, router->config.courier.client, ++all->last_handover);
         if (router_courier_key_group(router->courier, key_of(row)) == claim->group)
@@ -417,15 +422,18 @@ uint64_t router_origin_turn(struct router *router)
         struct reply_row *row = link->item;
         next = link->next;
         handovers_send(router, row);
-        bool is_due = router->now_us >= recall_at_us(router, row);
-        bool waits = is_due && !has_ticket(router, row);
-        if (is_due && !waits)
+        if (router->now_us >= recall_at_us(router, row))
             recall(router, row);
-        if (!is_due && row->call.pending == 0) {
+        while (row->recalled.size > 0 && row->handovers.first != NULL && has_ticket(router, row)) {
+            struct router_handover *first = row->handovers.first->item;
+            handover_end(router, first,
+                         replies_find(base_builder_bytes(&row->recalled), first->number), NULL);
+        }
+        if (row->handovers.first == NULL) {
             wire_publisher_give_back(router_relay_publisher(router->relay), row->ticket);
             row->ticket = 0;
         }
-        at_us = base_earlier(at_us, waits ? BASE_NEVER : recall_at_us(router, row));
+        at_us = base_earlier(at_us, recall_at_us(router, row));
         if (router->now_us >= row->until_us && row->handovers.count == 0 && row->call.pending == 0)
             row_free(router->allocator, all, row);
     }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "shard/node/node_int.h"
+#include "shard/node/repair/repair_int.h"
 #include "tests/lib/trio_map.h"
 
 #define MIB          (UINT64_C(1) << 20)
@@ -200,6 +201,21 @@ Test(backlogs, four_times_the_log_need_one_snapshot)
         cr_assert_eq(capped_steps, 0);
         finish(1);
     }
+}
+
+/* A sender whose store stalls takes its snapshot below a slot that all members have stored already. */
+Test(backlogs, entries_below_the_floor_stay_for_a_snapshot)
+{
+    start(CLUSTER_CONSENSUS_PAXOS, COPY_RATE);
+    struct consensus_info info;
+    cr_assert(shard_node_replica_info(trio_node(trio, leader), GROUP, &info));
+    node_backlogs_note_copy(trio_node(trio, leader)->repair, replica_on(leader),
+                            (struct node_remote){receiver, replica_on(receiver)->replica},
+                            info.applied, true /* has_advanced */);
+    write_for(2000);
+    cr_assert_gt(trio_trimmed(trio, other, GROUP), info.applied);
+    cr_assert_leq(trio_trimmed(trio, leader, GROUP), info.applied);
+    trio_free(trio);
 }
 
 /* The voter that does not send restarts, and then leads. */

@@ -209,6 +209,7 @@ Test(backlogs, entries_below_the_floor_stay_for_a_snapshot)
     start(CLUSTER_CONSENSUS_PAXOS, COPY_RATE);
     struct consensus_info info;
     cr_assert(shard_node_replica_info(trio_node(trio, leader), GROUP, &info));
+    trio_lose(trio, WIRE_TYPE_SNAPSHOT); /* The receiver would say that it needs nothing. */
     node_backlogs_note_copy(trio_node(trio, leader)->repair, replica_on(leader),
                             (struct node_remote){receiver, replica_on(receiver)->replica},
                             info.applied, true /* has_advanced */);

@@ -1,17 +1,26 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# The rules for leaders, and the search for one. It does no I/O, so the simulator links it too.
+# The reports of nodes, the rules for leaders, and the search for one. It does no I/O, so the simulator links it too.
 cc_library(
     name = "leader",
-    srcs = ["leader.c"],
-    hdrs = ["leader.h"],
+    srcs = [
+        "leader.c",
+        "reports.c",
+    ],
+    hdrs = [
+        "leader.h",
+        "reports.h",
+    ],
     visibility = [
         "//admin:__subpackages__",
         "//tests:__subpackages__",
     ],
     deps = [
         "//lib/base",
+        "//lib/monitor",
+        "//lib/monitor:clients",
         "//lib/wire:proto",
+        "//lib/wire:routers",
         "//ring/cluster:map",
     ],
 )
@@ -21,11 +30,17 @@ cc_library(
     name = "client",
     srcs = glob(
         ["*.c"],
-        exclude = ["leader.c"],
+        exclude = [
+            "leader.c",
+            "reports.c",
+        ],
     ),
     hdrs = glob(
         ["*.h"],
-        exclude = ["leader.h"],
+        exclude = [
+            "leader.h",
+            "reports.h",
+        ],
     ),
     visibility = [
         "//admin:__subpackages__",
@@ -35,6 +50,7 @@ cc_library(
     deps = [
         ":leader",
         "//admin/cli",
+        "//lib/access",
         "//lib/base",
         "//lib/base:descriptors",
         "//lib/base:jansson",
@@ -42,6 +58,7 @@ cc_library(
         "//lib/base:whole_file",
         "//lib/monitor",
         "//lib/monitor:clients",
+        "//lib/monitor:failures",
         "//lib/net:address",
         "//lib/net:call",
         "//lib/net:key",
@@ -54,6 +71,7 @@ cc_library(
         "//ring/cluster",
         "//ring/cluster:map",
         "//ring/cluster:usage",
+        "//ring/order",
         "//ring/plan/nodes",
     ],
 )

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "admin/cli/text.h"
-#include "admin/client/call.h"
+#include "admin/client/messages.h"
 
 struct admin_text admin_birth_text(uint64_t made_ms, uint64_t birth)
 {
@@ -11,14 +11,18 @@ struct admin_text admin_birth_text(uint64_t made_ms, uint64_t birth)
                       birth);
 }
 
-struct admin_birth admin_birth_ask(struct admin_caller *caller, const char *address,
-                                   unsigned timeout_ms)
+struct admin_origin admin_origin_ask(struct admin_caller *caller, const char *address,
+                                     unsigned timeout_ms, struct cluster_addresses *known)
 {
-    struct admin_birth birth = {0};
     Torc__Wire__MapReply *reply;
-    if (admin_caller_ask_map(caller, address, ADMIN_WITHOUT_MAP, timeout_ms, &reply) != TORC_OK)
-        return birth;
-    birth = (struct admin_birth){.made_ms = reply->made_ms, .hash = reply->first_entry_hash};
+    struct admin_origin origin = {
+        .status = admin_caller_ask_map(caller, address, ADMIN_WITHOUT_MAP, timeout_ms, &reply)};
+    if (origin.status != TORC_OK)
+        return origin;
+    origin = (struct admin_origin){
+        TORC_OK, {reply->made_ms, reply->first_entry_hash}, reply->version, reply->heard_node};
+    if (known != NULL)
+        cluster_addresses_merge(known, reply->addresses, reply->n_addresses, NULL /* any node */);
     torc__wire__map_reply__free_unpacked(reply, NULL);
-    return birth;
+    return origin;
 }

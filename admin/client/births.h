@@ -11,6 +11,8 @@
 #include <stdint.h>
 
 #include "admin/cli/text.h"
+#include "lib/base/status.h"
+#include "ring/cluster/addresses.h"
 
 struct admin_caller;
 
@@ -26,9 +28,16 @@ struct admin_birth {
 /* Returns "made 2026-01-02T03:04:05Z, birth 0123456789abcdef". */
 struct admin_text admin_birth_text(uint64_t made_ms, uint64_t birth);
 
-/* Asks the node at this address to which cluster it belongs. All fields are 0 if it does not
- * answer. */
-struct admin_birth admin_birth_ask(struct admin_caller *caller, const char *address,
-                                   unsigned timeout_ms);
+struct admin_origin {        /* All zero but `status` if the node does not answer. */
+    enum torc_status status; /* As for any question (admin/client/call.h). */
+    struct admin_birth birth;
+    uint64_t map_version;
+    uint32_t heard_node; /* If it has no map: a node with a map that has sent it a message. */
+};
+
+/* Asks the node at this address to which cluster it belongs. Adds the announced addresses that the node knows to
+ * `known`, unless that is NULL. */
+struct admin_origin admin_origin_ask(struct admin_caller *caller, const char *address,
+                                     unsigned timeout_ms, struct cluster_addresses *known);
 
 #endif /* TORC_ADMIN_CLIENT_BIRTHS_H */

@@ -4,12 +4,10 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/keys.h"
-#include "admin/client/leader.h"
-#include "admin/client/map.h"
+#include "admin/client/messages.h"
 #include "admin/client/proxies.h"
 #include "lib/base/assert.h"
 #include "lib/base/alloc.h"
@@ -167,21 +165,15 @@ enum torc_status admin_caller_ask(struct admin_caller *caller,
     return status;
 }
 
+const void *admin_caller_body(const struct admin_caller *caller)
+{
+    return caller->answer;
+}
+
 const Torc__Wire__Result *admin_caller_result(const struct admin_caller *caller)
 {
     TORC_ASSERT(caller->answer->descriptor == &torc__wire__result__descriptor);
     return (const Torc__Wire__Result *)caller->answer;
-}
-
-enum torc_status admin_caller_place(struct admin_caller *caller, const char *address, uint32_t node,
-                                    const Torc__Wire__Place *place, unsigned timeout_ms)
-{
-    const struct admin_question question = {.address = address,
-                                            .node = node,
-                                            .type = WIRE_TYPE_PLACE,
-                                            .body = &place->base,
-                                            .timeout_ms = timeout_ms};
-    return admin_caller_ask(caller, &question, NULL);
 }
 
 enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *address,
@@ -236,6 +228,68 @@ enum torc_status admin_caller_ask_diagnostics(struct admin_caller *caller, const
         return status;
     *ret_reply = torc__wire__diagnostics__unpack(NULL, answer.body.size, answer.body.data);
     return *ret_reply != NULL ? TORC_OK : TORC_MALFORMED;
+}
+
+enum torc_status admin_caller_ask_report(struct admin_caller *caller, const char *address,
+                                         uint32_t node, unsigned timeout_ms,
+                                         struct wire_envelope *ret_envelope,
+                                         const struct admin_node_report **ret_report)
+{
+    const Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
+    const struct admin_question question = {address, node, WIRE_TYPE_STATUS_REQUEST, &request.base,
+                                            .timeout_ms = timeout_ms};
+    struct wire_envelope own, *answer = ret_envelope != NULL ? ret_envelope : &own;
+    enum torc_status status = admin_caller_ask(caller, &question, answer);
+    if (status != TORC_OK)
+        return status;
+    *ret_report = admin_report_decode(base_allocator_system(), answer->body);
+    return *ret_report != NULL ? TORC_OK : TORC_MALFORMED;
+}
+
+void admin_caller_reserve_stop(struct admin_caller *caller, const struct cluster_map_node *node,
+                               uint32_t ms)
+{
+    const Torc__Wire__StatusRequest request = ADMIN_MESSAGE(
+        StatusRequest, status_request, .reserve_stop_ms = ms, .withdraw_stop = ms == 0);
+    const struct admin_question question = {node->address, node->id, WIRE_TYPE_STATUS_REQUEST,
+                                            &request.base, .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
+    (void)!admin_caller_ask(caller, &question, NULL);
+}
+
+enum torc_status admin_caller_ask_events(struct admin_caller *caller, const char *address,
+                                         unsigned timeout_ms, struct base_bytes *ret_events,
+                                         struct base_bytes *ret_metrics)
+{
+    const Torc__Wire__Diagnose request = TORC__WIRE__DIAGNOSE__INIT;
+    const struct admin_question question = {address, 0, WIRE_TYPE_DIAGNOSE, &request.base,
+                                            .timeout_ms = timeout_ms};
+    const enum torc_status status = admin_caller_ask(caller, &question, NULL);
+    if (status != TORC_OK)
+        return status;
+    const Torc__Wire__Diagnostics *answer = admin_caller_body(caller);
+    *ret_events = base_bytes_of(answer->events.data, answer->events.len);
+    *ret_metrics = base_bytes_of(answer->metrics.data, answer->metrics.len);
+    return TORC_OK;
+}
+
+enum torc_status admin_caller_ask_step(struct admin_caller *caller, const char *address,
+                                       uint32_t node, struct admin_step_question step,
+                                       const char **ret_text, struct base_bytes *ret_payload)
+{
+    static const Torc__Wire__Backup__Step steps[] = {
+        TORC__WIRE__BACKUP__STEP__PAUSE, TORC__WIRE__BACKUP__STEP__VIEW,
+        TORC__WIRE__BACKUP__STEP__SUM, TORC__WIRE__BACKUP__STEP__DROP};
+    const Torc__Wire__Backup request =
+        ADMIN_MESSAGE(Backup, backup, .id = step.id, .cut = step.cut, .step = steps[step.step],
+                      .group = step.group, .slot = step.slot);
+    const struct admin_question question = {address, 0, WIRE_TYPE_BACKUP, &request.base,
+                                            .timeout_ms = step.timeout_ms};
+    struct wire_envelope answer = {0};
+    const bool answers = admin_caller_ask(caller, &question, &answer) == TORC_OK &&
+                         answer.node == node && admin_caller_result(caller)->id == step.id;
+    *ret_text = answers ? admin_caller_result(caller)->text : "does not answer";
+    *ret_payload = answer.payload;
+    return answers ? (enum torc_status)admin_caller_result(caller)->status : TORC_TIMEOUT;
 }
 
 const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status)
@@ -313,138 +367,4 @@ void admin_ask_each(const struct wire_id *cluster, size_t count,
     (void)asker_run(&askers);
     for (size_t i = 0; i < started; i++)
         pthread_join(threads[i], NULL);
-}
-
-/* ---- Changing the map ---- */
-
-enum { PLACE_ASK_MS = 1000, PLACE_PAUSE_MS = 50, PLACEMENT_GROUP = 0 };
-
-struct place_answer {
-    enum torc_status status; /* TORC_TIMEOUT: no answer came. */
-    uint32_t leader_node;    /* Set with TORC_NOT_LEADER. 0: unknown. */
-    char text[ADMIN_PLACE_TEXT_SIZE / 2];
-};
-
-static struct place_answer node_ask(struct admin_caller *caller,
-                                    const struct cluster_map_node *node,
-                                    const Torc__Wire__Place *place, uint64_t rest_ms)
-{
-    struct place_answer answer = {.status = TORC_TIMEOUT};
-    enum torc_status status =
-        admin_caller_place(caller, node->address, node->id, place,
-                           rest_ms < PLACE_ASK_MS ? (unsigned)rest_ms : PLACE_ASK_MS);
-    if (status != TORC_OK) {
-        ADMIN_STORE(answer.text, "%s", admin_caller_failure(caller, status));
-        return answer;
-    }
-    const Torc__Wire__Result *result = admin_caller_result(caller);
-    answer.status = (enum torc_status)result->status;
-    answer.leader_node = result->leader_node;
-    ADMIN_STORE(answer.text, "%s",
-                result->text[0] != '\0' ? result->text : torc_status_text(answer.status));
-    return answer;
-}
-
-/* Returns true if another try, at this node or another one, may have a different outcome. */
-static bool is_passing(enum torc_status status)
-{
-    return status == TORC_TIMEOUT || status == TORC_NOT_LEADER || status == TORC_BUSY ||
-           status == TORC_UNKNOWN;
-}
-
-/* Lists the nodes with a replica of the placement group, and returns their count. */
-static size_t placement_nodes(const struct cluster_map *map,
-                              uint32_t ret_nodes[CLUSTER_REPLICAS_MAX])
-{
-    const struct cluster_map_group *group = admin_map_group(map, PLACEMENT_GROUP);
-    size_t count = 0;
-    for (; group != NULL && count < group->replica_count; count++)
-        ret_nodes[count] = group->replicas[count].node;
-    return count;
-}
-
-/*
- * Sends the change to one node after another, until one answers with a final outcome. If a node
- * names the leader, asks that node next. During an election, two nodes may name each other. So
- * after a named node, always asks the next one in the list.
- */
-static enum torc_status leader_ask(uint32_t leader, const struct cluster_map *map,
-                                   struct admin_caller *caller, const Torc__Wire__Place *place,
-                                   unsigned timeout_ms, char *ret_text, bool *ret_repeated)
-{
-    struct admin_wait wait = admin_wait_for(timeout_ms, PLACE_PAUSE_MS);
-    *ret_repeated = false;
-    uint32_t nodes[CLUSTER_REPLICAS_MAX] = {0};
-    const size_t count = placement_nodes(map, nodes);
-    /* They differ while a named node is asked. */
-    uint32_t listed = nodes[0], next = admin_map_node(map, leader) != NULL ? leader : listed;
-    admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE, "the map has no shard 0");
-    for (uint64_t now_ms = wait.began_ms; now_ms < wait.deadline_ms; now_ms = admin_now_ms()) {
-        const struct cluster_map_node *node = count == 0 ? NULL : admin_map_node(map, next);
-        if (node == NULL)
-            return TORC_INVALID;
-        struct place_answer answer = node_ask(caller, node, place, wait.deadline_ms - now_ms);
-        if (!is_passing(answer.status)) {
-            admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE, "%s",
-                        answer.status == TORC_OK ? "" : answer.text);
-            return answer.status;
-        }
-        *ret_repeated |= answer.status == TORC_TIMEOUT || answer.status == TORC_UNKNOWN;
-        admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE,
-                    "no leader of shard 0 (which keeps the cluster map) answered "
-                    "within %u s (node %u at %s: %s); the "
-                    "change may be made yet, and the same command again does no harm",
-                    timeout_ms / 1000, node->id, node->address, answer.text);
-        bool follows = next == listed && answer.leader_node != next &&
-                       admin_map_node(map, answer.leader_node) != NULL;
-        next = admin_leader_next(nodes, count, listed, follows ? answer.leader_node : 0);
-        if (follows)
-            continue;
-        listed = next;
-        if (!admin_wait_next(&wait))
-            break;
-    }
-    return TORC_TIMEOUT;
-}
-
-static enum torc_status place_at(uint32_t leader, const struct cluster_map *map,
-                                 const Torc__Wire__Place *place, unsigned timeout_ms,
-                                 char ret_text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
-{
-    TORC_ASSERT(!admin_is_dry_run); /* Each change of the map comes through here. */
-    struct admin_caller *caller = admin_caller_new(&map->cluster);
-    enum torc_status status =
-        leader_ask(leader, map, caller, place, timeout_ms, ret_text, ret_repeated);
-    admin_caller_free(caller);
-    return status;
-}
-
-enum torc_status admin_place(const struct cluster_map *map, const Torc__Wire__Place *place,
-                             unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE])
-{
-    bool repeated;
-    return admin_place_repeated(map, place, timeout_ms, ret_text, &repeated);
-}
-
-int admin_place_or_fail(const struct cluster_map *map, const Torc__Wire__Place *place)
-{
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    return admin_place(map, place, ADMIN_PLACE_TIMEOUT_MS, text) == TORC_OK
-               ? 0
-               : admin_fail("%s", text);
-}
-
-enum torc_status admin_place_at(uint32_t leader, const struct cluster_map *map,
-                                const Torc__Wire__Place *place,
-                                char ret_text[ADMIN_PLACE_TEXT_SIZE])
-{
-    bool repeated;
-    return place_at(leader, map, place, ADMIN_PLACE_TIMEOUT_MS, ret_text, &repeated);
-}
-
-enum torc_status admin_place_repeated(const struct cluster_map *map, const Torc__Wire__Place *place,
-                                      unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE],
-                                      bool *ret_repeated)
-{
-    return place_at(0 /* leader */, map, place, timeout_ms, ret_text, ret_repeated);
 }

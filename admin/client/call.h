@@ -1,16 +1,18 @@
 /*
- * admin/client/call -- asks nodes questions, and asks the placement group to change the cluster map.
+ * admin/client/call -- asks nodes questions.
  */
 #ifndef TORC_ADMIN_CLIENT_CALL_H
 #define TORC_ADMIN_CLIENT_CALL_H
 
-#include <protobuf-c/protobuf-c.h>
-
+#include "admin/client/reports.h"
 #include "lib/base/status.h"
 #include "lib/net/keys.h"
 #include "lib/wire/envelope.h"
-#include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/map.h"
+
+enum { ADMIN_STATUS_TIMEOUT_MS = 1000 };
+
+#define ADMIN_NO_MORE_ANSWERS "the nodes do not answer any more; `torc-admin status` may say more"
 
 struct admin_caller;
 
@@ -25,53 +27,39 @@ void admin_caller_use_keys(struct admin_caller *caller, const struct net_keys *k
 /* From now on, a caller that gets TORC_DENIED first hands the node's text to `denied`, on its own thread. */
 void admin_caller_on_denied(void (*denied)(const char *text));
 
-struct admin_question {
-    const char *address; /* "tcp://127.0.0.1:7380" */
-    /* Only this node of the caller's cluster may act and answer. 0: any node. Not for MAP_REQUEST. */
-    uint32_t node;
-    enum wire_type type;
-    const ProtobufCMessage *body;
-    struct base_bytes payload;
+/*
+ * Asks the node at the address for its report. Unless `node` is 0, only that node of the caller's cluster may answer.
+ * TORC_TIMEOUT: no answer came. TORC_NEWER: a later version answered. TORC_MALFORMED, TORC_TOO_LARGE: the answer cannot
+ * be decoded. TORC_INVALID: the address is not valid. If only another node reaches the node, the question goes through
+ * that proxy (admin/client/proxies.h). All questions return so.
+ *
+ * *ret_envelope has the sender's cluster, and may be NULL. Free the report with admin_report_free.
+ */
+enum torc_status
+admin_caller_ask_report(struct admin_caller *caller, const char *address, uint32_t node,
+                        unsigned timeout_ms, struct wire_envelope *ret_envelope,
+                        const struct admin_node_report **ret_report) TORC_MUST_CHECK;
+/* Has the node say `stop_reserved` for so long. 0 withdraws that. Only its next report shows the outcome. */
+void admin_caller_reserve_stop(struct admin_caller *caller, const struct cluster_map_node *node,
+                               uint32_t ms);
+/* Asks for the node's newest log lines and its metrics, which are valid until the next question. */
+enum torc_status admin_caller_ask_events(struct admin_caller *caller, const char *address,
+                                         unsigned timeout_ms, struct base_bytes *ret_events,
+                                         struct base_bytes *ret_metrics) TORC_MUST_CHECK;
+
+enum admin_verify_step { ADMIN_STEP_PAUSE, ADMIN_STEP_VIEW, ADMIN_STEP_SUM, ADMIN_STEP_DROP };
+
+struct admin_step_question { /* Backup in lib/wire/backup.proto */
+    enum admin_verify_step step;
+    uint32_t group;
+    uint64_t id, cut, slot;
     unsigned timeout_ms;
-    bool needs_users; /* A denied request for the users ends the command, as other denials do. */
 };
-
-/*
- * Sends the question and waits for the answer. *ret_answer borrows its bytes from `caller` until
- * the next question, and may be NULL. TORC_TIMEOUT: no answer came. TORC_NEWER: a later version answered.
- * TORC_MALFORMED, TORC_TOO_LARGE: the answer cannot be decoded. TORC_INVALID: the address is not
- * valid. If only another node reaches the node, the question goes through that proxy (admin/client/proxies.h).
- */
-enum torc_status admin_caller_ask(struct admin_caller *caller,
-                                  const struct admin_question *question,
-                                  struct wire_envelope *ret_answer) TORC_MUST_CHECK;
-
-/* Returns the answer to a Place, an Init or a Backup, after TORC_OK. It is valid until the next question. */
-const Torc__Wire__Result *admin_caller_result(const struct admin_caller *caller);
-/* Asks one node for this, once. Returns as admin_caller_ask does. */
-enum torc_status admin_caller_place(struct admin_caller *caller, const char *address, uint32_t node,
-                                    const Torc__Wire__Place *place,
-                                    unsigned timeout_ms) TORC_MUST_CHECK;
-
-/*
- * Asks the node at the address for its map, and for what the node knows beside it. The reply lacks
- * the map unless that is newer than `known_version`: 0 asks for any map, ADMIN_WITHOUT_MAP for none.
- * Returns as admin_caller_ask does. Free the reply with torc__wire__map_reply__free_unpacked.
- */
-#define ADMIN_WITHOUT_MAP UINT64_MAX
-enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *address,
-                                      uint64_t known_version, unsigned timeout_ms,
-                                      Torc__Wire__MapReply **ret_reply) TORC_MUST_CHECK;
-
-/* These ask as admin_caller_ask does, and decode the answer. After TORC_OK, free the reply with its
- * free_unpacked. `ret_answer` may be NULL. */
-enum torc_status admin_caller_ask_status(struct admin_caller *caller, const char *address,
-                                         uint32_t node, const Torc__Wire__StatusRequest *request,
-                                         unsigned timeout_ms, struct wire_envelope *ret_answer,
-                                         Torc__Wire__StatusReply **ret_reply) TORC_MUST_CHECK;
-enum torc_status admin_caller_ask_diagnostics(struct admin_caller *caller, const char *address,
-                                              bool wants_callers, unsigned timeout_ms,
-                                              Torc__Wire__Diagnostics **ret_reply) TORC_MUST_CHECK;
+/* Returns the node's word, or TORC_TIMEOUT. Text and payload are valid until the next question. */
+enum torc_status admin_caller_ask_step(struct admin_caller *caller, const char *address,
+                                       uint32_t node, struct admin_step_question step,
+                                       const char **ret_text,
+                                       struct base_bytes *ret_payload) TORC_MUST_CHECK;
 
 /* The kinds of failures that commands tell apart. */
 enum admin_failure {
@@ -107,42 +95,8 @@ void admin_ask_each(const struct wire_id *cluster, size_t count,
                     void (*ask)(struct admin_caller *caller, size_t index, void *context),
                     void *context);
 
-/* Makes the request for a change of the map, such as ADMIN_PLACE(SET_INDEX, set_index, &change). */
-#define ADMIN_PLACE(CASE, field, change)                                                           \
-    ((Torc__Wire__Place){.base = PROTOBUF_C_MESSAGE_INIT(&torc__wire__place__descriptor),          \
-                         .id = 1,                                                                  \
-                         .change_case = TORC__WIRE__PLACE__CHANGE_##CASE,                          \
-                         .field = (change)})
-
 enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 512 };
 
-/*
- * Asks the leader of the placement group for a change of the map. Finds the leader among the nodes
- * of `map` (from admin_target_map), and repeats the request until the leader reports the outcome.
- * So the leader may get the same change more than once. All changes in Place can be repeated
- * safely, but the second answer to two of them looks as if somebody else had made the change. The
- * caller must then check the new map:
- *   AddGroup                    TORC_EXISTS
- *   SetTargets of one version   TORC_STALE
- *
- * TORC_OK: the leader's map has the change, and other nodes follow.
- * TORC_TIMEOUT: no leader answered within timeout_ms. The change may still be made.
- * Others: the leader refused the change, and nothing has changed (ring/cluster/change.h lists them).
- * Unless the status is TORC_OK, ret_text gives the reason for people, without a final full stop.
- */
-enum torc_status admin_place(const struct cluster_map *map, const Torc__Wire__Place *place,
-                             unsigned timeout_ms,
-                             char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
-/* Does the same with the usual timeout. Returns 0, or 1 after it has printed the reason. */
-int admin_place_or_fail(const struct cluster_map *map, const Torc__Wire__Place *place);
-/* Does the same as admin_place, but first asks the node `leader`, unless that is 0. An unreachable node then costs no time. */
-enum torc_status admin_place_at(uint32_t leader, const struct cluster_map *map,
-                                const Torc__Wire__Place *place,
-                                char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
-/* As admin_place. *ret_repeated: a try before the last one had no known outcome, and may have made
- * the change. */
-enum torc_status admin_place_repeated(const struct cluster_map *map, const Torc__Wire__Place *place,
-                                      unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE],
-                                      bool *ret_repeated) TORC_MUST_CHECK;
+#include "admin/client/messages.h" /* PREVIOUS */
 
 #endif /* TORC_ADMIN_CLIENT_CALL_H */

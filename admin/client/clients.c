@@ -16,16 +16,15 @@ static const struct {
 /* ---- Sources ---- */
 
 /* NULL: the router does not serve, or has sent no figures. */
-static const Torc__Wire__ClientReport *report_of(const struct admin_router *router)
+static const struct admin_client_report *report_of(const struct admin_router *router)
 {
     return router->state == WIRE_ROUTER_SERVING ? router->report->client_report : NULL;
 }
 
 static struct admin_client_source source_of(enum admin_client_kind kind, uint64_t run,
-                                            const Torc__Wire__ClientReport *report)
+                                            const struct admin_client_report *report)
 {
-    return (struct admin_client_source){kind, run, monitor_client_counts_read(report->total),
-                                        monitor_client_counts_read(report->recent)};
+    return (struct admin_client_source){kind, run, report->total, report->recent};
 }
 
 struct admin_client_source *admin_client_sources(const struct admin_status *status,
@@ -41,12 +40,12 @@ struct admin_client_source *admin_client_sources(const struct admin_status *stat
             list[count++] =
                 source_of(ADMIN_CLIENTS_OF_ROUTERS, router->instance, report_of(router));
     }
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
         /* A node may have been asked under two addresses. */
-        if (at.reply->libtorc != NULL && admin_status_reply(status, at.reply->node) == at.reply)
+        if (at.report->libtorc != NULL && admin_status_report(status, at.report->node) == at.report)
             list[count++] = source_of(ADMIN_CLIENTS_OF_LIBTORC,
-                                      (uint64_t)at.reply->node << 32 | at.reply->incarnation,
-                                      at.reply->libtorc);
+                                      (uint64_t)at.report->node << 32 | at.report->incarnation,
+                                      at.report->libtorc);
     }
     *ret_count = count;
     return list;
@@ -172,13 +171,11 @@ json_t *admin_clients_json(const struct admin_status *status, const struct admin
 {
     json_t *list = json_array();
     for (size_t i = 0; i < routers->count; i++) {
-        const Torc__Wire__ClientReport *report = report_of(&routers->list[i]);
-        const struct monitor_client_counts recent =
-            monitor_client_counts_read(report == NULL ? NULL : report->recent);
+        const struct admin_client_report *report = report_of(&routers->list[i]);
         struct admin_client_sum sum = {0};
-        if (recent.span_ms == 0)
+        if (report == NULL || report->recent.span_ms == 0)
             continue;
-        admin_client_sum_add(&sum, &recent);
+        admin_client_sum_add(&sum, &report->recent);
         json_t *json = sum_json(sum);
         ADMIN_JSON_SET(json, "instance", admin_router_instance(&routers->list[i]).text);
         json_array_append_new(list, json);

@@ -61,17 +61,16 @@ int admin_discovery_add(struct admin_discovery *discovery, const char *text, siz
 /* ---- One node ---- */
 
 /* Returns NULL if no status with a storage id has come, and then notes the failure in `failed`, unless that is NULL. */
-static Torc__Wire__StatusReply *ask_status(struct admin_caller *caller, const char *address,
-                                           struct wire_envelope *ret_answer,
-                                           struct admin_found *failed)
+static const struct admin_node_report *ask_status(struct admin_caller *caller, const char *address,
+                                                  struct wire_envelope *ret_answer,
+                                                  struct admin_found *failed)
 {
-    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    Torc__Wire__StatusReply *reply = NULL;
-    enum torc_status status = admin_caller_ask_status(caller, address, 0 /* node */, &request,
-                                                      ASK_MS, ret_answer, &reply);
-    if (status == TORC_OK && reply->storage.len == WIRE_ID_SIZE)
-        return reply;
-    torc__wire__status_reply__free_unpacked(reply, NULL);
+    const struct admin_node_report *report = NULL;
+    enum torc_status status =
+        admin_caller_ask_report(caller, address, 0 /* node */, ASK_MS, ret_answer, &report);
+    if (status == TORC_OK && report->has_storage)
+        return report;
+    admin_report_free(report);
     if (failed != NULL) {
         failed->failure = admin_caller_failure(caller, status == TORC_OK ? TORC_MALFORMED : status);
         failed->failure_kind = admin_caller_failure_kind(caller, status);
@@ -79,33 +78,33 @@ static Torc__Wire__StatusReply *ask_status(struct admin_caller *caller, const ch
     return NULL;
 }
 
-static bool has_storage(const Torc__Wire__StatusReply *reply, const struct wire_id *storage)
+static bool has_storage(const struct admin_node_report *report, const struct wire_id *storage)
 {
-    return reply != NULL && memcmp(reply->storage.data, storage->bytes, WIRE_ID_SIZE) == 0;
+    return report != NULL && memcmp(report->storage.bytes, storage->bytes, WIRE_ID_SIZE) == 0;
 }
 
-/* Fills found->node from the reply. Returns NULL, or the failure. */
+/* Fills found->node from the report. Returns NULL, or the failure. */
 static const char *describe(struct admin_caller *caller, struct admin_found *found)
 {
-    const Torc__Wire__StatusReply *reply = found->reply;
+    const struct admin_node_report *report = found->report;
     struct cluster_map_node *node = &found->node;
-    const char *address = reply->advertise[0] != '\0' ? reply->advertise : found->reached;
-    if (!cluster_label_fits(reply->host, CLUSTER_HOST_SIZE) ||
-        !cluster_label_fits(reply->zone, CLUSTER_ZONE_SIZE) || !cluster_address_is_valid(address) ||
-        !net_address_is_peer(address))
+    const char *address = report->advertise[0] != '\0' ? report->advertise : found->reached;
+    if (!cluster_label_fits(report->host, CLUSTER_HOST_SIZE) ||
+        !cluster_label_fits(report->zone, CLUSTER_ZONE_SIZE) ||
+        !cluster_address_is_valid(address) || !net_address_is_peer(address))
         return "reports a host, a zone or an address that is not valid";
-    node->id = reply->node;
-    memcpy(node->storage.bytes, reply->storage.data, WIRE_ID_SIZE);
+    node->id = report->node;
+    node->storage = report->storage;
     ADMIN_STORE(node->address, "%s", address);
-    ADMIN_STORE(node->host, "%s", reply->host);
-    ADMIN_STORE(node->zone, "%s", reply->zone);
-    if (reply->initialised || strcmp(address, found->reached) == 0)
+    ADMIN_STORE(node->host, "%s", report->host);
+    ADMIN_STORE(node->zone, "%s", report->zone);
+    if (report->initialised || strcmp(address, found->reached) == 0)
         return NULL;
     /* A wrong address must not get into the map. */
-    struct wire_envelope answer;
-    Torc__Wire__StatusReply *there = ask_status(caller, address, &answer, NULL /* failed */);
+    const struct admin_node_report *there =
+        ask_status(caller, address, NULL /* ret_answer */, NULL /* failed */);
     bool is_there = has_storage(there, &node->storage);
-    torc__wire__status_reply__free_unpacked(there, NULL);
+    admin_report_free(there);
     return is_there ? NULL : "does not answer at the address of its setting `advertise`";
 }
 
@@ -127,7 +126,7 @@ static bool is_known(const struct admin_discovery *discovery, const char *addres
  * name server still has an IP address that has passed from one to the other. */
 static bool is_other_node(const struct admin_discovery *discovery, const struct admin_found *found)
 {
-    const char *advertised = found->reply->advertise;
+    const char *advertised = found->report->advertise;
     return strcmp(advertised, found->reached) != 0 && admin_name_may_change(found->reached) &&
            admin_name_may_change(advertised) && is_known(discovery, found->reached) &&
            is_known(discovery, advertised);
@@ -138,10 +137,10 @@ static void ask_node(struct admin_caller *caller, size_t index, void *context)
     struct admin_discovery *discovery = context;
     struct admin_found *found = &discovery->found[index];
     struct wire_envelope answer;
-    if (found->reply != NULL)
+    if (found->report != NULL)
         return;
-    found->reply = ask_status(caller, found->reached, &answer, found);
-    if (found->reply == NULL)
+    found->report = ask_status(caller, found->reached, &answer, found);
+    if (found->report == NULL)
         return;
     found->cluster = answer.cluster;
     found->failure_kind = ADMIN_FAILURE_OTHER;
@@ -149,9 +148,10 @@ static void ask_node(struct admin_caller *caller, size_t index, void *context)
                          ? "does not answer, but another node does at its address"
                          : describe(caller, found);
     if (found->failure != NULL) {
-        torc__wire__status_reply__free_unpacked(found->reply, NULL);
-        found->reply = NULL;
+        admin_report_free(found->report);
+        found->report = NULL;
     }
+    found->reply = found->report == NULL ? NULL : found->report->previous; /* PREVIOUS */
 }
 
 /* ---- Clones ---- */
@@ -169,15 +169,15 @@ int admin_refuse_clone(const char *address, const char *other, const struct wire
     bool both_answer = true, is_clone = false;
     for (int i = 0; i < CLONE_QUESTIONS && both_answer; i++) {
         struct wire_envelope answer;
-        Torc__Wire__StatusReply *reply =
+        const struct admin_node_report *report =
             ask_status(callers[i % 2], i % 2 == 0 ? address : other, &answer, NULL /* failed */);
-        both_answer = has_storage(reply, storage);
+        both_answer = has_storage(report, storage);
         if (both_answer) {
-            is_clone |= answer.number <= number || reply->uptime_ms < uptime_ms;
+            is_clone |= answer.number <= number || report->uptime_ms < uptime_ms;
             number = answer.number;
-            uptime_ms = reply->uptime_ms;
+            uptime_ms = report->uptime_ms;
         }
-        torc__wire__status_reply__free_unpacked(reply, NULL);
+        admin_report_free(report);
     }
     admin_caller_free(callers[0]);
     admin_caller_free(callers[1]);
@@ -193,14 +193,14 @@ static int drop_repeated(struct admin_discovery *discovery)
 {
     for (size_t i = discovery->count; i-- > 0;) {
         struct admin_found *found = &discovery->found[i], *first = discovery->found;
-        while (first < found && !has_storage(first->reply, &found->node.storage))
+        while (first < found && !has_storage(first->report, &found->node.storage))
             first++;
-        if (found->reply == NULL || first == found)
+        if (found->report == NULL || first == found)
             continue;
         if (admin_refuse_clone(first->reached, found->reached, &found->node.storage) != 0)
             return 1;
         first->is_named |= found->is_named;
-        torc__wire__status_reply__free_unpacked(found->reply, NULL);
+        admin_report_free(found->report);
         memmove(found, found + 1, (--discovery->count - i) * sizeof(*found));
     }
     return 0;
@@ -213,7 +213,7 @@ static bool is_listed(const struct admin_discovery *discovery, const char *addre
     for (size_t i = 0; i < discovery->count; i++) {
         const struct admin_found *found = &discovery->found[i];
         if (net_address_equal(found->reached, address) ||
-            (found->reply != NULL && net_address_equal(found->node.address, address)))
+            (found->report != NULL && net_address_equal(found->node.address, address)))
             return true;
     }
     return false;
@@ -224,14 +224,14 @@ static int add_machine(struct admin_discovery *discovery, size_t at)
 {
     const struct admin_found *found = &discovery->found[at];
     int host_size = (int)(strrchr(found->node.address, ':') - found->node.address), code = 0;
-    for (size_t i = 0; i < found->reply->n_host_ports && code == 0; i++) {
+    for (size_t i = 0; i < found->report->port_count && code == 0; i++) {
         char address[CLUSTER_ADDRESS_SIZE];
         if (snprintf(address, sizeof(address), "%.*s:%u", host_size, found->node.address,
-                     found->reply->host_ports[i]) >= (int)sizeof(address) ||
+                     found->report->host_ports[i]) >= (int)sizeof(address) ||
             !net_address_is_peer(address))
             return admin_fail("the node at %s has the port %u in its setting host_ports, which "
                               "gives no valid address",
-                              found->reached, found->reply->host_ports[i]);
+                              found->reached, found->report->host_ports[i]);
         if (!is_listed(discovery, address))
             code = insert(discovery, ++at, address, false /* is_named */);
     }
@@ -243,7 +243,7 @@ static const struct admin_found *awaited(const struct admin_discovery *discovery
 {
     for (size_t i = 0; i < discovery->count; i++) {
         const struct admin_found *found = &discovery->found[i];
-        if (found->reply == NULL && !admin_failure_is_of_key(found->failure_kind))
+        if (found->report == NULL && !admin_failure_is_of_key(found->failure_kind))
             return found;
     }
     return NULL;
@@ -270,7 +270,7 @@ int admin_discover(struct admin_discovery *discovery, bool whole_machines, uint6
         admin_ask_each(&any_cluster, count, ask_node, discovery);
         for (size_t i = 0; whole_machines && i < discovery->count; i++) {
             const struct admin_found *found = &discovery->found[i];
-            int code = found->is_named && found->reply != NULL ? add_machine(discovery, i) : 0;
+            int code = found->is_named && found->report != NULL ? add_machine(discovery, i) : 0;
             if (code != 0)
                 return code;
         }
@@ -291,6 +291,6 @@ int admin_discover(struct admin_discovery *discovery, bool whole_machines, uint6
 void admin_discovery_free(struct admin_discovery *discovery)
 {
     for (size_t i = 0; i < discovery->count; i++)
-        torc__wire__status_reply__free_unpacked(discovery->found[i].reply, NULL);
+        admin_report_free(discovery->found[i].report);
     discovery->count = 0;
 }

@@ -15,8 +15,8 @@ struct admin_facts { /* It is large, and points into itself and the view. */
     uint32_t unsized; /* A shard with a leader whose size no node knows. 0: there is none. */
 };
 
-/* `reply` may be NULL. */
-struct cluster_disk admin_facts_disk(const Torc__Wire__StatusReply *reply);
+/* `report` may be NULL. */
+struct cluster_disk admin_facts_disk(const struct admin_node_report *report);
 /* Returns why the replica, which may be NULL, should not lead: the end of a sentence about its node. NULL: it
  * may lead. */
 const char *admin_facts_obstacle(const struct admin_view *view,

@@ -7,17 +7,15 @@
 /* ---- Progress ---- */
 
 static void shard_add(struct admin_indexes *indexes, const struct cluster_map *map,
-                      const Torc__Wire__ReplicaStatus *replica)
+                      const struct admin_replica_report *replica)
 {
     indexes->shard_count++;
-    if (replica == NULL)
-        return;
     indexes->rows += replica->index_rows;
     indexes->is_removing |= replica->removes_index;
     /* A node with another map means other indexes. */
     if (replica->indexes_version != map->indexes_version)
         return;
-    for (size_t i = 0; i < replica->n_index_per_mille && i < indexes->definitions.count; i++)
+    for (size_t i = 0; i < replica->index_count && i < indexes->definitions.count; i++)
         indexes->filled[i] += replica->index_per_mille[i];
 }
 
@@ -29,7 +27,7 @@ void admin_indexes_of(const struct admin_status *status, struct admin_indexes *r
         return;
     ret_indexes->definitions = map->indexes;
     for (size_t i = 1; i < map->group_count; i++)
-        shard_add(ret_indexes, map, admin_status_size(status, map->groups[i].id));
+        shard_add(ret_indexes, map, admin_status_shard(status, map->groups[i].id).size);
 }
 
 bool admin_index_is_ready(const struct admin_indexes *indexes, uint32_t at)

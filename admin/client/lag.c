@@ -2,15 +2,13 @@
 
 #include "lib/monitor/pacing.h"
 
-struct admin_lag admin_lag_of(const Torc__Wire__ReplicaStatus *leader, uint64_t replica)
+struct admin_lag admin_lag_of(const struct admin_replica_report *leader, uint64_t replica)
 {
-    for (size_t i = 0; leader != NULL && i < leader->n_members && i < leader->n_catch_up_ms; i++) {
-        uint64_t ms = leader->catch_up_ms[i];
-        if (leader->members[i]->id == replica)
-            return (struct admin_lag){.is_known = true,
-                                      .is_behind =
-                                          leader->members[i]->voter && ms >= MONITOR_BEHIND_MS,
-                                      .catch_up_ms = ms};
+    for (size_t i = 0; leader != NULL && i < leader->catch_up_count; i++) {
+        const struct consensus_member *member = &leader->members.list[i];
+        const uint64_t ms = leader->catch_up_ms[i];
+        if (member->replica == replica)
+            return (struct admin_lag){true, member->voter && ms >= MONITOR_BEHIND_MS, ms};
     }
     return (struct admin_lag){0};
 }

@@ -7,7 +7,7 @@
 
 #include <stdint.h>
 
-#include "lib/wire/torc.pb-c.h"
+#include "admin/client/reports.h"
 
 struct admin_lag {
     bool is_known;  /* False without a leader, and for a replica that is no member. */
@@ -16,6 +16,6 @@ struct admin_lag {
 };
 
 /* `leader` may be NULL. */
-struct admin_lag admin_lag_of(const Torc__Wire__ReplicaStatus *leader, uint64_t replica);
+struct admin_lag admin_lag_of(const struct admin_replica_report *leader, uint64_t replica);
 
 #endif /* TORC_ADMIN_CLIENT_LAG_H */

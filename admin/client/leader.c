@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "paxos/consensus.h"
 
+/* PREVIOUS { */
 bool admin_node_is_up(const Torc__Wire__StatusReply *reply)
 {
     return reply != NULL && reply->initialised && reply->trouble[0] == '\0';
@@ -21,6 +22,8 @@ struct base_generation admin_replica_generation(const Torc__Wire__ReplicaStatus 
     return (struct base_generation){
         .round = told->round, .node = told->node, .incarnation = told->incarnation};
 }
+
+/* } PREVIOUS */
 
 uint32_t admin_leader_next(const uint32_t *nodes, size_t count, uint32_t asked, uint32_t named)
 {

@@ -10,6 +10,7 @@
 #include "lib/base/generation.h"
 #include "lib/wire/torc.pb-c.h"
 
+/* PREVIOUS { */
 /* Whether the node answers, has a map, and takes part in the cluster. `reply` may be NULL. */
 bool admin_node_is_up(const Torc__Wire__StatusReply *reply);
 
@@ -17,6 +18,7 @@ bool admin_node_is_up(const Torc__Wire__StatusReply *reply);
  * replicas the one with the highest generation leads. That is all zero if the replica is lost. */
 bool admin_replica_leads(const Torc__Wire__ReplicaStatus *replica);
 struct base_generation admin_replica_generation(const Torc__Wire__ReplicaStatus *replica);
+/* } PREVIOUS */
 
 /*
  * The node `asked` does not lead, and has `named` a leader. Pass 0 if it has named none, or one that the caller

@@ -23,31 +23,32 @@ static size_t wanted_count(size_t present, uint32_t idle_cpus, size_t most)
 
 /* ---- Nodes ---- */
 
-static bool leads_keys(const Torc__Wire__ReplicaStatus *replica)
+static bool leads_keys(const struct admin_replica_report *replica)
 {
-    return replica->group != CLUSTER_PLACEMENT_GROUP && admin_replica_leads(replica);
+    return replica->group != CLUSTER_PLACEMENT_GROUP && admin_report_leads(replica);
 }
 
-static size_t led_shards(const Torc__Wire__StatusReply *reply)
+static size_t led_shards(const struct admin_node_report *report)
 {
     size_t count = 0;
-    for (size_t i = 0; i < reply->n_replicas; i++)
-        count += leads_keys(reply->replicas[i]);
+    for (size_t i = 0; i < report->replica_count; i++)
+        count += leads_keys(&report->replicas[i]);
     return count;
 }
 
 /* Whether a follower that has time left could take one of the node's shards, and would then lead no more. */
-static bool leads_too_many(const struct admin_status *status, const Torc__Wire__StatusReply *reply)
+static bool leads_too_many(const struct admin_status *status,
+                           const struct admin_node_report *report)
 {
-    size_t led = led_shards(reply);
+    size_t led = led_shards(report);
     if (status->map->preferred_zone[0] != '\0')
         return false;
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
-        if (at.reply->pacing != NULL || at.reply->slow || led_shards(at.reply) + 2 > led)
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (at.report->pacing != NULL || at.report->slow || led_shards(at.report) + 2 > led)
             continue;
-        for (size_t i = 0; i < reply->n_replicas; i++) {
-            if (admin_status_replica(at.reply, reply->replicas[i]->group) != NULL &&
-                leads_keys(reply->replicas[i]))
+        for (size_t i = 0; i < report->replica_count; i++) {
+            if (admin_report_replica(at.report, report->replicas[i].group) != NULL &&
+                leads_keys(&report->replicas[i]))
                 return true;
         }
     }
@@ -65,16 +66,16 @@ static size_t members_on(const struct cluster_map *map, const char *host)
 struct admin_text admin_loop_node_remedy(const struct admin_status *status,
                                          const struct admin_status_node *node)
 {
-    const Torc__Wire__StatusReply *reply = node->reply;
+    const struct admin_node_report *report = node->report;
     const struct cluster_map *map = status->map;
-    TORC_ASSERT(reply->pacing->idle_cpus > 0);
-    if (reply->pacing->at_cpu_quota)
+    TORC_ASSERT(report->pacing->idle_cpus > 0);
+    if (report->pacing->at_cpu_quota)
         return admin_text("%s", QUOTA_REMEDY);
-    if (map != NULL && leads_too_many(status, reply))
+    if (map != NULL && leads_too_many(status, report))
         return admin_text(
             "it leads more shards than its followers, so run `torc-admin leader balance`");
     if (map == NULL || map->node_count >= CLUSTER_MAP_NODES_MAX ||
-        reply->n_host_ports >= ADMIN_SETUP_NODES_MAX)
+        report->port_count >= ADMIN_SETUP_NODES_MAX)
         return admin_text(
             "look for hot keys with `torc-admin hot`, and run `torc-admin rebalance --by load`");
     /* With fewer shards, some nodes lead none, and further nodes would lead none either. */
@@ -82,7 +83,7 @@ struct admin_text admin_loop_node_remedy(const struct admin_status *status,
         return admin_text("the cluster has fewer shards than nodes, so run `torc-admin shard add "
                           "--count %u` and `torc-admin rebalance`",
                           map->node_count + 1 - map->group_count);
-    size_t present = reply->n_host_ports, members = members_on(map, reply->host);
+    size_t present = report->port_count, members = members_on(map, report->host);
     if (present == 0) /* torc-setup always writes host_ports. */
         return admin_text(
             "unless `torc-admin hot` shows a hot key, start another node on its machine, and "
@@ -94,7 +95,7 @@ struct admin_text admin_loop_node_remedy(const struct admin_status *status,
                           node->address);
     return admin_text("unless `torc-admin hot` shows a hot key, run `torc-setup --nodes %zu "
                       "<INVITE` on its machine, and then `torc-admin grow %s`",
-                      wanted_count(present, reply->pacing->idle_cpus, most), node->address);
+                      wanted_count(present, report->pacing->idle_cpus, most), node->address);
 }
 
 /* ---- Routers ---- */
@@ -102,7 +103,7 @@ struct admin_text admin_loop_node_remedy(const struct admin_status *status,
 struct admin_text admin_loop_router_remedy(const struct admin_routers *routers,
                                            const struct admin_router *router)
 {
-    const Torc__Wire__RouterReport *report = router->report;
+    const struct admin_router_report *report = router->report;
     TORC_ASSERT(report->idle_cpus > 0);
     if (report->at_cpu_quota)
         return admin_text("%s", QUOTA_REMEDY);

@@ -12,7 +12,7 @@
 bool admin_machines_is_stray(const struct admin_status *status,
                              const struct admin_status_node *node)
 {
-    return status->map != NULL && node->reply == NULL && node->id == 0 && !node->younger &&
+    return status->map != NULL && node->report == NULL && node->id == 0 && !node->younger &&
            node->failure >= ADMIN_FAILURE_SILENT && node->failure <= ADMIN_FAILURE_CLOSED;
 }
 
@@ -58,19 +58,19 @@ static void node_add(struct search *search, size_t at)
     const struct admin_status_node *node = &status->nodes[at];
     const uint32_t id = admin_status_node_id(node);
     const struct cluster_map_node *known = admin_map_node(status->map, id);
-    const char *host = known != NULL ? known->host : node->reply != NULL ? node->reply->host : "";
+    const char *host = known != NULL ? known->host : node->report != NULL ? node->report->host : "";
     const char *zone = known != NULL ? known->zone : "";
     net_address_host(node->address, search->address_hosts[at]);
     search->of_node[at] =
         draft_named(search, host[0] != '\0' ? host : search->address_hosts[at], zone);
     struct admin_machine *machine = &search->of_node[at]->machine;
     machine->answers |=
-        node->reply != NULL || node->younger || admin_failure_is_of_key(node->failure);
+        node->report != NULL || node->younger || admin_failure_is_of_key(node->failure);
     if (!is_first_entry(status, at))
         return;
     machine->zone = machine->nodes == 0 || strcmp(machine->zone, zone) == 0 ? zone : "";
     machine->nodes++;
-    machine->nodes_up += admin_node_is_up(admin_status_reply(status, id));
+    machine->nodes_up += admin_report_is_up(admin_status_report(status, id));
 }
 
 /* Returns the machine whose nodes have this host. NULL: none has, or several have, as in a test on one address. */

@@ -1,38 +1,27 @@
 #include "admin/client/members.h"
 
-#include "ring/cluster/codec.h"
-
-static const Torc__Wire__ReplicaStatus *most_advanced(const struct admin_status *status,
-                                                      uint32_t group)
+const struct consensus_members *admin_members_logged(const struct admin_status *status,
+                                                     uint32_t group)
 {
-    const Torc__Wire__ReplicaStatus *best = NULL;
-    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
-        if (at.replica->group == group && at.replica->n_members > 0 &&
-            (best == NULL || at.replica->decided > best->decided))
+    const struct admin_replica_report *best = admin_status_shard(status, group).leader;
+    if (best != NULL)
+        return &best->members;
+    best = &admin_unreported;
+    for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
+        if (at.replica->group == group && at.replica->members.count > 0 &&
+            (best->members.count == 0 || at.replica->decided > best->decided))
             best = at.replica;
     }
-    return best;
-}
-
-bool admin_members_logged(const struct admin_status *status, uint32_t group,
-                          struct consensus_members *ret_members)
-{
-    const Torc__Wire__ReplicaStatus *replica = admin_status_leader(status, group).replica;
-    if (replica == NULL)
-        replica = most_advanced(status, group);
-    return replica != NULL &&
-           cluster_members_read(replica->members, replica->n_members, ret_members);
+    return &best->members;
 }
 
 const char *admin_members_swap_note(const struct admin_status *status, uint32_t group,
                                     uint64_t replica)
 {
-    struct consensus_members members;
-    if (!admin_members_logged(status, group, &members))
-        return "";
-    if (members.swap.joining == replica)
+    const struct consensus_swap swap = admin_members_logged(status, group)->swap;
+    if (swap.joining == replica)
         return "joins by a swap, so the shard also needs a majority of the new voters";
-    return members.swap.leaving == replica ? "is being swapped out, and still votes" : "";
+    return swap.leaving == replica ? "is being swapped out, and still votes" : "";
 }
 
 static bool is_reported(const struct admin_status *status, uint32_t group, uint32_t node)
@@ -43,10 +32,10 @@ static bool is_reported(const struct admin_status *status, uint32_t group, uint3
 /* A leader's only trouble is that disks are full, and it still votes then. */
 static bool works(const struct admin_status *status, uint32_t group, uint32_t node)
 {
-    const Torc__Wire__ReplicaStatus *replica =
-        admin_status_replica(admin_status_reply(status, node), group);
+    const struct admin_replica_report *replica =
+        admin_report_replica(admin_status_report(status, node), group);
     return replica != NULL &&
-           (admin_replica_leads(replica) ||
+           (admin_report_leads(replica) ||
             (!replica->lost && replica->rebuild == NULL && replica->trouble[0] == '\0'));
 }
 
@@ -54,11 +43,10 @@ static struct consensus_tally
 tally_by(const struct admin_status *status, const struct cluster_map_group *group,
          bool (*is_present)(const struct admin_status *, uint32_t group, uint32_t node))
 {
-    struct consensus_members members;
     if (group == NULL)
         return (struct consensus_tally){0, 0};
-    if (!admin_members_logged(status, group->id, &members)) {
-        members = (struct consensus_members){0};
+    struct consensus_members members = *admin_members_logged(status, group->id);
+    if (members.count == 0) {
         members.count = cluster_map_members(group, members.list);
         /* Before its first order, all replicas of a group vote, whatever the map has marked. */
         for (uint32_t i = 0; i < members.count; i++)

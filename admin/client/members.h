@@ -11,10 +11,10 @@
 #include "paxos/members.h"
 #include "ring/cluster/map.h"
 
-/* Takes the members of the leader, or else of the replica that has decided most. False: no replica has reported
- * members. */
-bool admin_members_logged(const struct admin_status *status, uint32_t group,
-                          struct consensus_members *ret_members);
+/* Returns the members of the leader, or else of the replica that has decided most. Their count is 0 if no replica has
+ * reported any. */
+const struct consensus_members *admin_members_logged(const struct admin_status *status,
+                                                     uint32_t group);
 /* Says which part the replica has in a swap of voters that is under way, or returns "". */
 const char *admin_members_swap_note(const struct admin_status *status, uint32_t group,
                                     uint64_t replica);

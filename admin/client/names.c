@@ -193,8 +193,8 @@ bool admin_names_dead_machine(const struct admin_status *status, uint32_t node,
     const struct name host = name_of(dead->host);
     for (size_t i = 0; i < status->map->node_count; i++) {
         const struct cluster_map_node *other = &status->map->nodes[i];
-        const Torc__Wire__StatusReply *reply = admin_status_reply(status, other->id);
-        if (is_equal(name_of(other->host), host) ? reply != NULL && reply->initialised
+        const struct admin_node_report *report = admin_status_report(status, other->id);
+        if (is_equal(name_of(other->host), host) ? report != NULL && report->initialised
                                                  : is_in_address(other->address, HOST, host))
             return false;
     }

@@ -4,6 +4,7 @@
 
 #include "admin/cli/text.h"
 #include "admin/cli/wait.h"
+#include "admin/client/messages.h"
 
 enum { ASK_MS = 2000, PAUSE_MS = 50, QUIET_MS = 5000, FAILURE_SIZE = 160 };
 
@@ -22,8 +23,8 @@ const struct cluster_map_node *admin_map_node_with(const struct cluster_map *map
 /* Returns 0 if the node is free to get any number. */
 static uint32_t bound_number(const struct admin_found *found, const struct cluster_map *map)
 {
-    if (found->reply->initialised)
-        return found->reply->node;
+    if (found->report->initialised)
+        return found->report->node;
     const struct cluster_map_node *known = admin_map_node_with(map, &found->node.storage);
     return known == NULL ? 0 : known->id;
 }
@@ -42,15 +43,15 @@ void admin_numbers_choose(struct admin_discovery *discovery, const struct cluste
 {
     struct admin_found *first = discovery->found, *end = first + discovery->count;
     for (struct admin_found *found = first; found < end; found++)
-        found->node.id = found->reply == NULL ? 0 : bound_number(found, map);
+        found->node.id = found->report == NULL ? 0 : bound_number(found, map);
     for (struct admin_found *found = first; found < end; found++) {
-        if (found->reply != NULL && found->node.id == 0 &&
-            is_unused(discovery, map, found->reply->node))
-            found->node.id = found->reply->node;
+        if (found->report != NULL && found->node.id == 0 &&
+            is_unused(discovery, map, found->report->node))
+            found->node.id = found->report->node;
     }
     uint32_t next = 1;
     for (struct admin_found *found = first; found < end; found++) {
-        for (; found->reply != NULL && found->node.id == 0; next++)
+        for (; found->report != NULL && found->node.id == 0; next++)
             found->node.id = is_unused(discovery, map, next) ? next : 0;
     }
 }

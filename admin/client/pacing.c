@@ -48,12 +48,9 @@ static json_t *item_json(const struct item *item)
 
 static json_t *node_json(const struct admin_status *status, const struct admin_status_node *node)
 {
-    const Torc__Wire__Pacing *pacing = node->reply->pacing;
-    struct item item = {.node = node->reply->node,
-                        .pace = {.limit = (enum monitor_limit)pacing->limit,
-                                 .follower = pacing->follower,
-                                 .group = pacing->group,
-                                 .bytes_per_s = pacing->bytes_per_s},
+    const struct admin_pacing *pacing = node->report->pacing;
+    struct item item = {.node = node->report->node,
+                        .pace = pacing->pace,
                         .for_ms = pacing->for_ms,
                         .idle_cpus = pacing->idle_cpus};
     item.remedy = item.idle_cpus > 0 ? admin_loop_node_remedy(status, node)
@@ -75,8 +72,8 @@ static json_t *router_json(const struct admin_routers *routers, const struct adm
 json_t *admin_pacing_json(const struct admin_status *status)
 {
     json_t *list = json_array();
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
-        if (at.reply->pacing != NULL)
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (at.report->pacing != NULL)
             json_array_append_new(list, node_json(status, at.node));
     }
     struct admin_routers routers;
@@ -96,22 +93,23 @@ static bool has_replica(const struct cluster_map_group *group, uint32_t node)
 }
 
 /* A node names only one shard of a slow follower. That follower slows all its shards that the node leads. */
-static bool concerns(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
+static bool concerns(const struct admin_status *status, const struct admin_node_report *report,
                      uint32_t id)
 {
     const struct cluster_map_group *group = admin_map_group(status->map, id);
 
-    if (reply->pacing->follower != 0)
-        return admin_status_leader(status, id).reply == reply &&
-               has_replica(group, reply->pacing->follower);
-    return reply->pacing->group != 0 ? reply->pacing->group == id : has_replica(group, reply->node);
+    if (report->pacing->pace.follower != 0)
+        return admin_status_shard(status, id).leader_report == report &&
+               has_replica(group, report->pacing->pace.follower);
+    return report->pacing->pace.group != 0 ? report->pacing->pace.group == id
+                                           : has_replica(group, report->node);
 }
 
 json_t *admin_pacing_json_of_group(const struct admin_status *status, uint32_t group)
 {
     json_t *list = json_array();
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
-        if (at.reply->pacing != NULL && concerns(status, at.reply, group))
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (at.report->pacing != NULL && concerns(status, at.report, group))
             json_array_append_new(list, node_json(status, at.node));
     }
     return list;

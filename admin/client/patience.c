@@ -8,13 +8,12 @@
 bool admin_patience_is_explained(const struct admin_status *status)
 {
     bool is_paced = false;
-    uint32_t group_max = admin_status_group_max(status);
-    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
-        if (group != 0 && !admin_status_is_led(status, group))
+    for (struct admin_shard shard = {0}; admin_status_visit_shard(status, &shard);) {
+        if (shard.id != 0 && shard.leader == NULL)
             return false;
     }
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);)
-        is_paced |= at.reply->pacing != NULL;
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);)
+        is_paced |= at.report->pacing != NULL;
     return is_paced;
 }
 

@@ -1,5 +1,6 @@
 #include "admin/client/read.h"
 
+#include "admin/client/messages.h"
 #include "lib/base/alloc.h"
 #include "lib/base/entropy.h"
 

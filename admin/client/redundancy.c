@@ -23,9 +23,9 @@ bool admin_redundancy_group_is_empty(const struct admin_status *status, uint32_t
            !has_group(status->map->owners, admin_map_vnode_count(status->map), id);
 }
 
-static bool has_decided(const Torc__Wire__StatusReply *reply, uint32_t id)
+static bool has_decided(const struct admin_node_report *report, uint32_t id)
 {
-    const Torc__Wire__ReplicaStatus *replica = admin_status_replica(reply, id);
+    const struct admin_replica_report *replica = admin_report_replica(report, id);
     return replica != NULL && replica->decided > 0;
 }
 
@@ -42,8 +42,10 @@ bool admin_redundancy_group_starts(const struct admin_status *status, uint32_t i
     if (is_target && status->map->order.state != CLUSTER_ORDER_RUNNING)
         return false;
     for (size_t i = 0; i < group->replica_count; i++) {
-        const Torc__Wire__StatusReply *reply = admin_status_reply(status, group->replicas[i].node);
-        starting += reply != NULL && reply->initialised && !(is_target && has_decided(reply, id));
+        const struct admin_node_report *report =
+            admin_status_report(status, group->replicas[i].node);
+        starting +=
+            report != NULL && report->initialised && !(is_target && has_decided(report, id));
     }
     return starting > group->replica_count / 2;
 }

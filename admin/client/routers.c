@@ -22,7 +22,7 @@ static bool is_remote(const char *peer)
 
 static void address_choose(struct admin_router *router)
 {
-    const Torc__Wire__RouterReport *report = router->report;
+    const struct admin_router_report *report = router->report;
     const char *address = report->advertise[0] != '\0'    ? report->advertise
                           : report->tls_listen[0] != '\0' ? report->tls_listen
                                                           : report->listen;
@@ -67,33 +67,6 @@ static const char *zone_of(const struct admin_router *router, const struct clust
 
 /* ---- Joining ---- */
 
-static void report_free(Torc__Wire__RouterReport *report)
-{
-    if (report != NULL)
-        torc__wire__router_report__free_unpacked(report, NULL);
-}
-
-/* False: the row makes no sense. The caller frees the report of a router that was read. */
-static bool row_read(const Torc__Wire__KnownRouter *row, struct admin_router *ret_router)
-{
-    if (row->state >= WIRE_ROUTER_STATE_COUNT || row->report.len == 0 ||
-        !wire_router_text_fits(row->peer) || !wire_router_text_fits(row->key))
-        return false;
-    Torc__Wire__RouterReport *report =
-        torc__wire__router_report__unpack(NULL, row->report.len, row->report.data);
-    if (report == NULL || !wire_router_report_fits(report)) {
-        report_free(report);
-        return false;
-    }
-    *ret_router = (struct admin_router){.instance = row->instance,
-                                        .state = (enum wire_router_state)row->state,
-                                        .silent_ms = row->silent_ms,
-                                        .peer = net_address_unmapped(row->peer),
-                                        .key = row->key,
-                                        .report = report};
-    return true;
-}
-
 /* The node that has heard a router last is right. But nodes answer at different instants, so a node that has
  * missed the last report must not hide that the router has stopped. */
 static bool knows_better(const struct admin_router *one, const struct admin_router *other)
@@ -102,40 +75,33 @@ static bool knows_better(const struct admin_router *one, const struct admin_rout
     return stops != other_stops ? stops : one->silent_ms < other->silent_ms;
 }
 
-static void row_join(struct admin_routers *routers, const Torc__Wire__KnownRouter *row)
+static void row_join(struct admin_routers *routers, const struct admin_router *heard)
 {
-    struct admin_router heard;
     size_t at = 0;
-    while (at < routers->count && routers->list[at].instance != row->instance)
+    while (at < routers->count && routers->list[at].instance != heard->instance)
         at++;
-    if (at == LIST_MAX || !row_read(row, &heard))
+    if (at == LIST_MAX)
         return;
     struct admin_router *known = &routers->list[at];
-    if (at == routers->count) {
-        routers->list[routers->count++] = heard;
-        return;
-    }
+    const bool is_new = at == routers->count;
     /* A node on the router's own machine may see it come from loopback. */
-    const char *peer = is_remote(known->peer) ? known->peer : heard.peer;
-    if (knows_better(&heard, known)) {
-        report_free(known->report);
-        *known = heard;
-    } else {
-        report_free(heard.report);
-    }
+    const char *peer =
+        !is_new && is_remote(known->peer) ? known->peer : net_address_unmapped(heard->peer);
+    if (is_new || knows_better(heard, known))
+        *known = *heard;
     known->peer = peer;
+    routers->count += is_new;
 }
 
-static void table_join(struct admin_routers *routers, const Torc__Wire__RouterTable *table)
+static void table_join(struct admin_routers *routers, const struct admin_router_table *table)
 {
-    for (size_t i = 0; i < table->n_routers; i++)
-        row_join(routers, table->routers[i]);
+    for (size_t i = 0; i < table->count; i++)
+        row_join(routers, &table->routers[i]);
     routers->is_complete |= table->is_complete;
     routers->is_expected |= table->expects_routers;
     routers->is_full |= table->is_full;
     /* Each node sees the router of its own machine come from loopback, which names no machine. */
-    if (table->refused_peer[0] != '\0' && wire_router_text_fits(table->refused_peer) &&
-        !is_remote(routers->refused_peer))
+    if (table->refused_peer[0] != '\0' && !is_remote(routers->refused_peer))
         routers->refused_peer = net_address_unmapped(table->refused_peer);
 }
 
@@ -148,10 +114,8 @@ static void stopped_drop(struct admin_routers *routers)
         any_serves |= routers->list[i].state == WIRE_ROUTER_SERVING;
     for (size_t i = 0; i < routers->count; i++) {
         const struct admin_router *router = &routers->list[i];
-        if (any_serves && router->state == WIRE_ROUTER_STOPPED &&
-            router->silent_ms >= WIRE_ROUTER_MISSED_MS)
-            report_free(router->report);
-        else
+        if (!any_serves || router->state != WIRE_ROUTER_STOPPED ||
+            router->silent_ms < WIRE_ROUTER_MISSED_MS)
             routers->list[kept++] = *router;
     }
     routers->count = kept;
@@ -167,16 +131,16 @@ static int router_compare(const void *a, const void *b)
                       : (one->instance > other->instance) - (one->instance < other->instance);
 }
 
-static const Torc__Wire__RouterTable *table_of(const struct admin_status_node *node)
+static const struct admin_router_table *table_of(const struct admin_status_node *node)
 {
-    return node->reply == NULL ? NULL : node->reply->routers;
+    return node->report == NULL ? NULL : node->report->routers;
 }
 
 void admin_routers_join(const struct admin_status *status, struct admin_routers *ret_routers)
 {
     size_t rows = 0;
     for (size_t i = 0; i < status->count; i++)
-        rows += table_of(&status->nodes[i]) == NULL ? 0 : table_of(&status->nodes[i])->n_routers;
+        rows += table_of(&status->nodes[i]) == NULL ? 0 : table_of(&status->nodes[i])->count;
     struct admin_routers routers = {.refused_peer = ""};
     routers.list = calloc((rows < LIST_MAX ? rows : LIST_MAX) + 1, sizeof(*routers.list));
     TORC_ASSERT(routers.list != NULL);
@@ -201,10 +165,18 @@ void admin_routers_join(const struct admin_status *status, struct admin_routers 
 
 void admin_routers_free(struct admin_routers *routers)
 {
-    for (size_t i = 0; i < routers->count; i++)
-        report_free(routers->list[i].report);
     free(routers->list);
     *routers = (struct admin_routers){.refused_peer = ""};
+}
+
+struct admin_failing admin_router_failing(const struct admin_router *router, size_t index,
+                                          const struct monitor_leaders *leaders)
+{
+    const Torc__Wire__ShardFailures *failures = router->report->message->failures[index];
+    return (struct admin_failing){failures->group, failures->reads, failures->writes,
+                                  failures->unanswered_s > 0 ? failures->unanswered_s
+                                                             : failures->failing_s,
+                                  monitor_failure_judge(router->report->message, index, *leaders)};
 }
 
 /* ---- Showing ---- */
@@ -228,7 +200,7 @@ uint64_t admin_router_expiry_ms(const struct admin_router *router)
 
 json_t *admin_router_json(const struct admin_router *router)
 {
-    const Torc__Wire__RouterReport *report = router->report;
+    const struct admin_router_report *report = router->report;
     bool is_current = router->state == WIRE_ROUTER_SERVING;
     uint64_t expiry_ms = admin_router_expiry_ms(router);
     return ADMIN_JSON(

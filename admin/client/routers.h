@@ -10,23 +10,8 @@
 
 #include "admin/cli/text.h"
 #include "admin/client/status.h"
+#include "lib/monitor/failures.h"
 #include "lib/wire/routers.h"
-
-enum { ADMIN_ROUTER_ADDRESS_SIZE = WIRE_ROUTER_TEXT_SIZE + 16 };
-
-/* All texts of a router may be printed as they are (wire_router_text_fits), and none is NULL. */
-struct admin_router {
-    uint32_t instance; /* New at each start of the process. */
-    enum wire_router_state state;
-    uint64_t silent_ms; /* Time since any node has heard it. */
-    /* Where clients connect: "10.0.0.1:7379". */
-    char address[ADMIN_ROUTER_ADDRESS_SIZE];
-    const char *zone; /* Its setting, or else the zone of a node on its machine. "": unknown. */
-    const char *peer; /* Its IP address as the nodes see it. "": unknown. */
-    const char *key;  /* The name of its access key. "": it has none. */
-    /* Its last report. Clients and rate are out of date unless it serves. */
-    Torc__Wire__RouterReport *report;
-};
 
 struct admin_routers {
     /* By address. While a router serves, those that stopped over WIRE_ROUTER_MISSED_MS ago are left out. */
@@ -42,9 +27,17 @@ struct admin_routers {
         *refused_peer; /* A node has just refused a key from this IP address. "": none has. */
 };
 
-/* The result borrows texts from `status`. */
+/* The result borrows reports and texts from `status`. */
 void admin_routers_join(const struct admin_status *status, struct admin_routers *ret_routers);
 void admin_routers_free(struct admin_routers *routers);
+
+struct admin_failing { /* A shard on which a router's commands keep failing. */
+    uint32_t group, reads, writes, seconds;
+    enum monitor_failure kind; /* As monitor_failure_judge finds it. */
+};
+/* `index` is below the failure_count of the router's report. */
+struct admin_failing admin_router_failing(const struct admin_router *router, size_t index,
+                                          const struct monitor_leaders *leaders);
 
 /* Returns the instance as people and --json see it. */
 struct admin_text admin_router_instance(const struct admin_router *router);

@@ -126,7 +126,7 @@ struct admin_size admin_size_ask(const struct admin_status *status, uint32_t gro
     struct admin_size size = {.known = false};
     struct sample sample = {.group = group};
     double mean = 0;
-    sample.address = admin_status_leader(status, group).address;
+    sample.address = admin_status_shard(status, group).leader_address;
     if (sample.address == NULL)
         return size;
     sample.caller = admin_caller_new(&status->cluster);

@@ -4,6 +4,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/map.h"
+#include "admin/client/messages.h"
 #include "lib/base/version.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/recovery.h"
@@ -31,11 +32,10 @@ struct asking {
     struct wire_id clusters[ADMIN_TARGET_NODES_MAX]; /* The ids in their answers. */
 };
 
-/* Sets the node's reply, or the reason why there is none. Only the node `id` may answer; 0: any node. */
-static void reply_ask(struct admin_caller *caller, struct admin_status_node *node, uint32_t id,
-                      size_t index, struct wire_id *ret_cluster)
+/* Sets the node's report, or the reason why there is none. Only the node `id` may answer; 0: any node. */
+static void report_ask(struct admin_caller *caller, struct admin_status_node *node, uint32_t id,
+                       struct wire_id *ret_cluster)
 {
-    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     struct wire_envelope answer;
     if (strncmp(node->address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) == 0) {
         node->reason = "was replaced";
@@ -45,9 +45,8 @@ static void reply_ask(struct admin_caller *caller, struct admin_status_node *nod
         node->reason = "has lost its address to another node";
         return;
     }
-    request.id = index + 1;
-    enum torc_status status = admin_caller_ask_status(
-        caller, node->address, id, &request, ADMIN_STATUS_TIMEOUT_MS, &answer, &node->reply);
+    enum torc_status status = admin_caller_ask_report(
+        caller, node->address, id, ADMIN_STATUS_TIMEOUT_MS, &answer, &node->report);
     if (status != TORC_OK) {
         node->reason = admin_caller_failure(caller, status);
         node->failure = admin_caller_failure_kind(caller, status);
@@ -62,7 +61,7 @@ static void node_ask(struct admin_caller *caller, size_t index, void *context)
     struct asking *asking = context;
     struct admin_status_node *node = &asking->nodes[index];
     if (node->reason == NULL) /* Otherwise the target skips the node. */
-        reply_ask(caller, node, asking->by_id ? node->id : 0, index, &asking->clusters[index]);
+        report_ask(caller, node, asking->by_id ? node->id : 0, &asking->clusters[index]);
 }
 
 /* Asks the nodes from `first` on for their status. If the cluster is unknown, it is that of the first
@@ -73,13 +72,22 @@ static void nodes_ask(struct admin_status *status, size_t first, bool by_id)
     admin_ask_each(&status->cluster, status->count - first, node_ask, &asking);
     for (size_t i = 0; i < status->count - first; i++) {
         struct admin_status_node *node = &asking.nodes[i];
-        if (node->reply == NULL || admin_status_belongs(&status->cluster, &asking.clusters[i]))
+        if (node->report == NULL || admin_status_belongs(&status->cluster, &asking.clusters[i]))
             continue;
-        torc__wire__status_reply__free_unpacked(node->reply, NULL);
-        node->reply = NULL;
+        admin_report_free(node->report);
+        node->report = NULL;
         node->reason = "is of another cluster";
     }
 }
+
+/* PREVIOUS { */
+static void replies_set(struct admin_status *status)
+{
+    for (size_t i = 0; i < status->count; i++)
+        status->nodes[i].reply =
+            status->nodes[i].report == NULL ? NULL : status->nodes[i].report->previous;
+}
+/* } PREVIOUS */
 
 void admin_status_gather(const struct admin_target *target, struct admin_status *ret_status)
 {
@@ -95,6 +103,7 @@ void admin_status_gather(const struct admin_target *target, struct admin_status 
     }
     ret_status->count = target->count;
     nodes_ask(ret_status, 0 /* first */, false /* by_id */);
+    replies_set(ret_status); /* PREVIOUS */
 }
 
 /* ---- Two clusters with one id ---- */
@@ -109,25 +118,25 @@ bool admin_births_part(struct admin_status *status)
 {
     struct admin_birth before = status->birth;
     for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reply != NULL && is_older(&status->nodes[i].birth, &status->birth))
+        if (status->nodes[i].report != NULL && is_older(&status->nodes[i].birth, &status->birth))
             status->birth = status->nodes[i].birth;
     }
     for (size_t i = 0; i < status->count; i++) {
         struct admin_status_node *node = &status->nodes[i];
-        if (node->reply == NULL || node->birth.hash == 0 || node->birth.hash == status->birth.hash)
+        if (node->report == NULL || node->birth.hash == 0 || node->birth.hash == status->birth.hash)
             continue;
-        node->id = node->reply->node;
+        node->id = node->report->node;
         node->younger = true;
         node->reason = "belongs to a younger cluster with the same id";
-        torc__wire__status_reply__free_unpacked(node->reply, NULL);
-        node->reply = NULL;
+        admin_report_free(node->report);
+        node->report = NULL;
     }
     return before.hash != 0 && before.hash != status->birth.hash;
 }
 
 static bool is_of(const struct admin_status_node *node, const struct admin_birth *birth)
 {
-    return (node->reply != NULL || node->younger) && node->birth.hash == birth->hash;
+    return (node->report != NULL || node->younger) && node->birth.hash == birth->hash;
 }
 
 /* Returns "made ..., birth ... (node 1, node 2)", with the nodes of that cluster. */
@@ -170,8 +179,10 @@ static bool births_ask(struct admin_caller *caller, struct admin_status *status,
 {
     for (size_t i = first; i < status->count; i++) {
         struct admin_status_node *node = &status->nodes[i];
-        if (admin_node_is_up(node->reply))
-            node->birth = admin_birth_ask(caller, node->address, ADMIN_STATUS_TIMEOUT_MS);
+        if (admin_report_is_up(node->report))
+            node->birth =
+                admin_origin_ask(caller, node->address, ADMIN_STATUS_TIMEOUT_MS, NULL /* known */)
+                    .birth;
     }
     return admin_births_part(status);
 }
@@ -200,7 +211,7 @@ static bool answers_at_its_address(const struct cluster_map *map,
                                    const struct admin_status_node *node)
 {
     const struct cluster_map_node *known = admin_map_node_at(map, node->address);
-    return node->reply != NULL && known != NULL && known->id == node->reply->node;
+    return node->report != NULL && known != NULL && known->id == node->report->node;
 }
 
 /* Adds the nodes of the map at whose addresses other nodes have answered. They would be missed
@@ -211,7 +222,7 @@ static void hidden_nodes_ask(struct admin_status *status)
     for (size_t i = 0; i < first && status->count < ADMIN_TARGET_NODES_MAX; i++) {
         const struct admin_status_node *node = &status->nodes[i];
         const struct cluster_map_node *known = admin_map_node_at(status->map, node->address);
-        if (node->reply != NULL && known != NULL && known->id != node->reply->node)
+        if (node->report != NULL && known != NULL && known->id != node->report->node)
             status->nodes[status->count++] =
                 (struct admin_status_node){.address = node->address, .id = known->id};
     }
@@ -221,8 +232,8 @@ static void hidden_nodes_ask(struct admin_status *status)
 /* Nodes that a recovery has left out may elect leaders among themselves, also at the addresses of present nodes. */
 static bool has_left(const struct cluster_map *map, const struct admin_status_node *node)
 {
-    bool is_from_before = map != NULL && map->recovery.begun != 0 && node->reply != NULL &&
-                          node->reply->map_version < cluster_recovery_base(map->recovery.begun);
+    bool is_from_before = map != NULL && map->recovery.begun != 0 && node->report != NULL &&
+                          node->report->map_version < cluster_recovery_base(map->recovery.begun);
     const uint32_t id = admin_status_node_id(node);
     const struct cluster_map_node *known = admin_map_node(map, id);
     if (known != NULL)
@@ -239,19 +250,18 @@ static void surplus_nodes_drop(struct admin_status *status)
     for (size_t i = 0; i < status->count; i++) {
         struct admin_status_node *node = &status->nodes[i];
         bool repeated = false;
-        for (size_t j = 0; node->reply != NULL && j < status->count; j++) {
+        for (size_t j = 0; node->report != NULL && j < status->count; j++) {
             const struct admin_status_node *other = &status->nodes[j];
-            repeated = repeated ||
-                       (j != i && other->reply != NULL && other->reply->node == node->reply->node &&
-                        answers_at_its_address(status->map, other) &&
-                        !answers_at_its_address(status->map, node));
+            repeated = repeated || (j != i && other->report != NULL &&
+                                    other->report->node == node->report->node &&
+                                    answers_at_its_address(status->map, other) &&
+                                    !answers_at_its_address(status->map, node));
         }
-        if (!repeated && node->reply != NULL && has_left(status->map, node))
-            status->former_node = node->reply->node;
+        if (!repeated && node->report != NULL && has_left(status->map, node))
+            status->former_node = node->report->node;
         if (repeated || has_left(status->map, node)) {
-            if (node->reply != NULL)
-                torc__wire__status_reply__free_unpacked(node->reply, NULL);
-            node->reply = NULL;
+            admin_report_free(node->report);
+            node->report = NULL;
             node->address = NULL;
         }
     }
@@ -268,15 +278,15 @@ static void node_ask_again(struct admin_caller *caller, size_t index, void *cont
     struct admin_status *status = context;
     struct admin_status_node *node = &status->nodes[index], again = *node;
     struct wire_id cluster = {{0}};
-    if (node->reply == NULL)
+    if (node->report == NULL)
         return;
-    again.reply = NULL;
-    reply_ask(caller, &again, node->reply->node, index, &cluster);
-    if (again.reply == NULL)
+    again.report = NULL;
+    report_ask(caller, &again, node->report->node, &cluster);
+    if (again.report == NULL)
         return;
-    bool is_same = again.reply->node == node->reply->node &&
+    bool is_same = again.report->node == node->report->node &&
                    memcmp(&cluster, &status->cluster, sizeof(cluster)) == 0;
-    torc__wire__status_reply__free_unpacked(is_same ? node->reply : again.reply, NULL);
+    admin_report_free(is_same ? node->report : again.report);
     if (is_same)
         *node = again;
 }
@@ -289,9 +299,9 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
     births_ask(caller, ret_status, 0 /* first */);
     /* The list grows in this loop. A node that was only found in a map may have a newer map. */
     for (size_t i = 0; i < ret_status->count; i++) {
-        const Torc__Wire__StatusReply *reply = ret_status->nodes[i].reply;
+        const struct admin_node_report *report = ret_status->nodes[i].report;
         uint64_t version = ret_status->map == NULL ? 0 : ret_status->map->version;
-        if (reply == NULL || reply->map_version <= version)
+        if (report == NULL || report->map_version <= version)
             continue;
         struct cluster_map *map = admin_target_map_of(caller, ret_status->nodes[i].address);
         if (map == NULL)
@@ -321,49 +331,70 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
             node->failure = ADMIN_FAILURE_OTHER;
         }
     }
+    replies_set(ret_status); /* PREVIOUS */
+}
+
+struct asking_more {
+    const struct admin_status *status;
+    const Torc__Wire__StatusRequest *request;
+    unsigned timeout_ms;
+    Torc__Wire__StatusReply **replies;
+    const char **reasons;
+};
+
+static void node_ask_more(struct admin_caller *caller, size_t index, void *context)
+{
+    const struct asking_more *asking = context;
+    const struct admin_status_node *node = &asking->status->nodes[index];
+    asking->replies[index] = NULL;
+    asking->reasons[index] =
+        node->report == NULL
+            ? node->reason
+            : admin_caller_failure(
+                  caller, admin_caller_ask_status(caller, node->address, node->report->node,
+                                                  asking->request, asking->timeout_ms, NULL,
+                                                  &asking->replies[index]));
+}
+
+void admin_status_ask_more(const struct admin_status *status,
+                           const Torc__Wire__StatusRequest *request, unsigned timeout_ms,
+                           Torc__Wire__StatusReply **ret_replies, const char **ret_reasons)
+{
+    admin_ask_each(&status->cluster, status->count, node_ask_more,
+                   &(struct asking_more){status, request, timeout_ms, ret_replies, ret_reasons});
 }
 
 /* ---- Finding ---- */
 
-bool admin_status_next_reply(const struct admin_status *status, struct admin_walk *at)
+bool admin_status_visit_node(const struct admin_status *status, struct admin_visit *at)
 {
     const struct admin_status_node *node = at->node == NULL ? status->nodes : at->node + 1;
     for (; node < status->nodes + status->count; node++) {
-        if (node->reply != NULL) {
-            *at = (struct admin_walk){.node = node, .reply = node->reply};
+        if (node->report != NULL) {
+            *at = (struct admin_visit){.node = node, .report = node->report};
             return true;
         }
     }
     return false;
 }
 
-bool admin_status_next_replica(const struct admin_status *status, struct admin_walk *at)
+bool admin_status_visit_replica(const struct admin_status *status, struct admin_visit *at)
 {
-    while (at->reply == NULL || at->replicas_seen == at->reply->n_replicas) {
-        if (!admin_status_next_reply(status, at))
+    while (at->report == NULL || at->replicas_seen == at->report->replica_count) {
+        if (!admin_status_visit_node(status, at))
             return false;
     }
-    at->replica = at->reply->replicas[at->replicas_seen++];
+    at->replica = &at->report->replicas[at->replicas_seen++];
     return true;
 }
 
-const Torc__Wire__ReplicaStatus *admin_status_replica(const Torc__Wire__StatusReply *reply,
-                                                      uint32_t group)
+const struct admin_tool_report *admin_status_tool_report(const struct admin_status *status,
+                                                         enum admin_tool kind)
 {
-    for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
-        if (reply->replicas[i]->group == group)
-            return reply->replicas[i];
-    }
-    return NULL;
-}
-
-const Torc__Wire__ToolReport *admin_status_tool(const struct admin_status *status,
-                                                Torc__Wire__ToolReport__Kind kind)
-{
-    const Torc__Wire__ToolReport *newest = NULL;
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
-        for (size_t i = 0; i < at.reply->n_tools; i++) {
-            const Torc__Wire__ToolReport *report = at.reply->tools[i];
+    const struct admin_tool_report *newest = NULL;
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        for (size_t i = 0; i < at.report->tool_count; i++) {
+            const struct admin_tool_report *report = &at.report->tools[i];
             if (report->kind == kind && (newest == NULL || report->age_ms < newest->age_ms))
                 newest = report;
         }
@@ -373,12 +404,12 @@ const Torc__Wire__ToolReport *admin_status_tool(const struct admin_status *statu
 
 bool admin_status_has_answer(const struct admin_status *status)
 {
-    return admin_status_next_reply(status, &(struct admin_walk){0});
+    return admin_status_visit_node(status, &(struct admin_visit){0});
 }
 
 uint32_t admin_status_node_id(const struct admin_status_node *node)
 {
-    return node->reply != NULL ? node->reply->node : node->id;
+    return node->report != NULL ? node->report->node : node->id;
 }
 
 const struct admin_status_node *admin_status_listed(const struct admin_status *status, uint32_t id)
@@ -394,23 +425,23 @@ const struct admin_status_node *admin_status_answering(const struct admin_status
                                                        uint32_t id)
 {
     for (size_t i = 0; status != NULL && i < status->count; i++) {
-        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == id)
+        if (status->nodes[i].report != NULL && status->nodes[i].report->node == id)
             return &status->nodes[i];
     }
     return NULL;
 }
 
-const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *status, uint32_t id)
+const struct admin_node_report *admin_status_report(const struct admin_status *status, uint32_t id)
 {
     const struct admin_status_node *node = admin_status_answering(status, id);
-    return node == NULL ? NULL : node->reply;
+    return node == NULL ? NULL : node->report;
 }
 
 const struct admin_status_node *admin_status_with_data(const struct admin_status *status,
                                                        uint32_t id)
 {
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
-        if (at.reply->node == id && at.reply->initialised)
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (at.report->node == id && at.report->initialised)
             return at.node;
     }
     return NULL;
@@ -423,65 +454,85 @@ const char *admin_status_missing(const struct admin_status *status, uint32_t gro
         const struct admin_status_node *node = &status->nodes[i];
         if (admin_status_node_id(node) != id)
             continue;
-        if (admin_status_replica(node->reply, group) != NULL)
+        if (admin_report_replica(node->report, group) != NULL)
             return NULL;
-        reason = node->reply == NULL               ? node->reason
-                 : node->reply->trouble[0] != '\0' ? "takes part in nothing"
-                                                   : "does not know it yet";
+        reason = node->report == NULL               ? node->reason
+                 : node->report->trouble[0] != '\0' ? "takes part in nothing"
+                                                    : "does not know it yet";
     }
     return reason;
-}
-
-uint32_t admin_status_group_after(const struct admin_status *status, uint32_t group)
-{
-    uint32_t next = status->map == NULL ? group + 1 : UINT32_MAX;
-    for (size_t i = 0; status->map != NULL && i < status->map->group_count; i++) {
-        if (status->map->groups[i].id > group && status->map->groups[i].id < next)
-            next = status->map->groups[i].id;
-    }
-    return next;
 }
 
 void admin_status_free(struct admin_status *status)
 {
     admin_map_free(status->map);
-    for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reply != NULL)
-            torc__wire__status_reply__free_unpacked(status->nodes[i].reply, NULL);
-    }
+    for (size_t i = 0; i < status->count; i++)
+        admin_report_free(status->nodes[i].report);
     memset(status, 0, sizeof(*status));
 }
 
 /* ---- Judging ---- */
 
-struct admin_leader admin_status_leader(const struct admin_status *status, uint32_t group)
+struct admin_shard admin_status_shard(const struct admin_status *status, uint32_t id)
 {
-    struct admin_leader leader = {NULL};
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
-        const Torc__Wire__ReplicaStatus *replica = admin_status_replica(at.reply, group);
-        if (replica != NULL && admin_replica_leads(replica) &&
-            (leader.replica == NULL ||
-             base_generation_compare(admin_replica_generation(replica),
-                                     admin_replica_generation(leader.replica)) > 0))
-            leader = (struct admin_leader){
-                .replica = replica, .reply = at.reply, .node = at.reply->node};
+    struct admin_shard shard = {id, admin_map_group(status->map, id), .size = &admin_unreported};
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        const struct admin_replica_report *replica = admin_report_replica(at.report, id);
+        if (replica == NULL)
+            continue;
+        if (admin_report_leads(replica) &&
+            (shard.leader == NULL ||
+             base_generation_compare(admin_report_rank(replica), admin_report_rank(shard.leader)) >
+                 0)) {
+            shard.leader = replica;
+            shard.leader_report = at.report;
+            shard.leader_node = at.report->node;
+        }
+        if (replica->knows_keys &&
+            (!shard.size->knows_keys || replica->applied > shard.size->applied ||
+             (replica->applied == shard.size->applied && replica->knows_bytes)))
+            shard.size = replica;
     }
-    const struct cluster_map_node *known =
-        leader.replica == NULL ? NULL : admin_map_node(status->map, leader.node);
-    leader.address = known == NULL ? NULL : known->address;
-    return leader;
+    const struct cluster_map_node *known = admin_map_node(status->map, shard.leader_node);
+    shard.leader_address = known == NULL ? NULL : known->address;
+    return shard;
+}
+
+/* Returns the cluster's next group, or UINT32_MAX. Removed groups leave gaps in the ids, and a recovery leaves large
+ * ones. Without a map every group may exist. */
+static uint32_t group_after(const struct admin_status *status, uint32_t group)
+{
+    for (size_t i = 0; status->map != NULL && i < status->map->group_count; i++) {
+        if (status->map->groups[i].id > group) /* The ids ascend. */
+            return status->map->groups[i].id;
+    }
+    return status->map == NULL ? group + 1 : UINT32_MAX;
+}
+
+bool admin_status_visit_shard(const struct admin_status *status, struct admin_shard *shard)
+{
+    const uint32_t id = shard->size == NULL ? 0 : group_after(status, shard->id);
+    if (id == UINT32_MAX || (status->map == NULL && id > admin_status_group_max(status)))
+        return false;
+    *shard = admin_status_shard(status, id);
+    return true;
+}
+
+const struct admin_node_report *admin_status_judge(const struct admin_status *status)
+{
+    return admin_status_shard(status, CLUSTER_PLACEMENT_GROUP).leader_report;
 }
 
 bool admin_status_is_led(const struct admin_status *status, uint32_t group)
 {
-    return admin_status_leader(status, group).replica != NULL;
+    return admin_status_shard(status, group).leader != NULL;
 }
 
 bool admin_status_is_leader(const struct admin_status *status,
-                            const Torc__Wire__ReplicaStatus *replica)
+                            const struct admin_replica_report *replica)
 {
-    return admin_replica_leads(replica) &&
-           admin_status_leader(status, replica->group).replica == replica;
+    return admin_report_leads(replica) &&
+           admin_status_shard(status, replica->group).leader == replica;
 }
 
 const struct cluster_map_group *admin_status_leaderless(const struct admin_status *status)
@@ -493,17 +544,17 @@ const struct cluster_map_group *admin_status_leaderless(const struct admin_statu
     return NULL;
 }
 
-const Torc__Wire__StatusReply *admin_status_up(const struct admin_status *status, uint32_t id)
+const struct admin_node_report *admin_status_up(const struct admin_status *status, uint32_t id)
 {
     const struct admin_status_node *node = admin_status_with_data(status, id);
-    return node != NULL && admin_node_is_up(node->reply) ? node->reply : NULL;
+    return node != NULL && admin_report_is_up(node->report) ? node->report : NULL;
 }
 
 bool admin_status_has_unfinished_recovery(const struct admin_status *status)
 {
     const uint32_t ended = status->map == NULL ? 0 : status->map->recovery.ended;
     for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reply != NULL && status->nodes[i].reply->hold > ended)
+        if (status->nodes[i].report != NULL && status->nodes[i].report->hold > ended)
             return true;
     }
     return status->map != NULL && status->map->recovery.begun > ended;
@@ -514,7 +565,7 @@ uint32_t admin_status_group_max(const struct admin_status *status)
     uint32_t group_max = 0;
     for (uint32_t g = 0; status->map != NULL && g < status->map->group_count; g++)
         group_max = status->map->groups[g].id; /* The ids ascend. */
-    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);)
+    for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);)
         group_max = at.replica->group > group_max ? at.replica->group : group_max;
     return group_max;
 }
@@ -524,23 +575,22 @@ static void troubles_append(const struct admin_status *status, struct admin_text
 {
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        if (node->reply == NULL)
+        if (node->report == NULL)
             admin_text_add(buffer, "; the node at %s %s", node->address, node->reason);
-        else if (!node->reply->initialised)
+        else if (!node->report->initialised)
             admin_text_add(buffer, "; the node at %s has no map yet", node->address);
-        for (size_t j = 0; node->reply != NULL && j < node->reply->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[j];
+        for (size_t j = 0; node->report != NULL && j < node->report->replica_count; j++) {
+            const struct admin_replica_report *replica = &node->report->replicas[j];
             if (replica->trouble[0] != '\0')
-                admin_text_add(buffer, "; node %u, shard %u: %s", node->reply->node, replica->group,
-                               replica->trouble);
+                admin_text_add(buffer, "; node %u, shard %u: %s", node->report->node,
+                               replica->group, replica->trouble);
         }
     }
 }
 
 struct admin_text admin_status_flaw(const struct admin_status *status, uint32_t shard_count)
 {
-    for (uint32_t group = 0; group <= shard_count;
-         group = admin_status_group_after(status, group)) {
+    for (uint32_t group = 0; group <= shard_count; group = group_after(status, group)) {
         if (admin_status_is_led(status, group))
             continue;
         struct admin_text buffer = admin_text("shard %u has no leader that serves", group);
@@ -548,50 +598,4 @@ struct admin_text admin_status_flaw(const struct admin_status *status, uint32_t 
         return buffer;
     }
     return admin_text("");
-}
-
-struct admin_text admin_status_version(const Torc__Wire__StatusReply *reply)
-{
-    if (reply->version[0] == '\0' || strcmp(reply->version, "0.1.0") == 0)
-        return admin_text("0.%u.0", reply->level_max == 0 ? TORC_LEVEL_MIN : reply->level_max);
-    return admin_text("%s", reply->version);
-}
-
-const Torc__Wire__SilentPeer *admin_status_silence(const Torc__Wire__StatusReply *judge,
-                                                   uint32_t id)
-{
-    for (size_t i = 0; i < judge->n_silent_peers; i++) {
-        if (judge->silent_peers[i]->node == id)
-            return judge->silent_peers[i];
-    }
-    return NULL;
-}
-
-uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t id)
-{
-    enum { SILENT_MS = 3000 }; /* As for StatusReply.silent_peers. */
-    const Torc__Wire__SilentPeer *peer = admin_status_silence(judge, id);
-    return peer != NULL && peer->unheard_ms > SILENT_MS ? peer->unheard_ms - 1 : 0;
-}
-
-uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *name)
-{
-    for (size_t i = 0; i < reply->n_counters; i++) {
-        if (strcmp(reply->counters[i]->name, name) == 0)
-            return reply->counters[i]->value;
-    }
-    return 0;
-}
-
-const Torc__Wire__ReplicaStatus *admin_status_size(const struct admin_status *status,
-                                                   uint32_t group)
-{
-    const Torc__Wire__ReplicaStatus *best = NULL;
-    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
-        if (at.replica->group == group && at.replica->knows_keys &&
-            (best == NULL || at.replica->applied > best->applied ||
-             (at.replica->applied == best->applied && at.replica->knows_bytes)))
-            best = at.replica;
-    }
-    return best;
 }

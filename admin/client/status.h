@@ -12,27 +12,24 @@
 #include "admin/cli/text.h"
 #include "admin/client/births.h"
 #include "admin/client/call.h"
-#include "admin/client/leader.h"
+#include "admin/client/changes.h" /* PREVIOUS */
+#include "admin/client/leader.h"  /* PREVIOUS */
 #include "admin/client/target.h"
-#include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/map.h"
-
-enum { ADMIN_STATUS_TIMEOUT_MS = 1000 };
 
 /* A node has reached its peers so long after its start. */
 enum { ADMIN_STARTED_MS = 3000 };
 
-#define ADMIN_NO_MORE_ANSWERS "the nodes do not answer any more; `torc-admin status` may say more"
-
 struct admin_status_node {
-    const char *address;            /* Borrowed from the target or map_addresses. */
-    Torc__Wire__StatusReply *reply; /* NULL: it did not answer. */
-    const char *reason;             /* Why it did not answer (static memory). */
-    enum admin_failure failure;     /* The kind of that reason. */
-    uint32_t id;                    /* From the target or the map. 0: unknown. */
-    uint32_t proxy;                 /* The node that has forwarded the answer, or 0. */
-    struct admin_birth birth;       /* The birth of its cluster. */
-    bool younger;                   /* It belongs to a younger cluster with the same id. */
+    const char *address;                    /* Borrowed from the target or map_addresses. */
+    const struct admin_node_report *report; /* NULL: it did not answer. */
+    Torc__Wire__StatusReply *reply;         /* PREVIOUS */
+    const char *reason;                     /* Why it did not answer (static memory). */
+    enum admin_failure failure;             /* The kind of that reason. */
+    uint32_t id;                            /* From the target or the map. 0: unknown. */
+    uint32_t proxy;                         /* The node that has forwarded the answer, or 0. */
+    struct admin_birth birth;               /* The birth of its cluster. */
+    bool younger;                           /* It belongs to a younger cluster with the same id. */
 };
 
 struct admin_status {
@@ -68,23 +65,21 @@ struct admin_text admin_births_text(const struct admin_status *status);
 /*
  * Visits the nodes that have answered, or all replicas that these report:
  *
- *     for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);)
- *         printf("node %u has shard %u\n", at.reply->node, at.replica->group);
+ *     for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);)
+ *         printf("node %u has shard %u\n", at.report->node, at.replica->group);
  */
-struct admin_walk {
+struct admin_visit {
     const struct admin_status_node *node;
-    const Torc__Wire__StatusReply *reply;
-    const Torc__Wire__ReplicaStatus *replica;
+    const struct admin_node_report *report;
+    const struct admin_replica_report *replica;
     size_t replicas_seen; /* The walk has passed so many replicas of this node. */
 };
-bool admin_status_next_reply(const struct admin_status *status, struct admin_walk *at);
-bool admin_status_next_replica(const struct admin_status *status, struct admin_walk *at);
-/* Returns the node's replica of the group, or NULL. `reply` may be NULL. */
-const Torc__Wire__ReplicaStatus *admin_status_replica(const Torc__Wire__StatusReply *reply,
-                                                      uint32_t group);
+bool admin_status_visit_node(const struct admin_status *status, struct admin_visit *at);
+bool admin_status_visit_replica(const struct admin_status *status, struct admin_visit *at);
+
 /* Returns the newest report of such a service that any node has, or NULL. */
-const Torc__Wire__ToolReport *admin_status_tool(const struct admin_status *status,
-                                                Torc__Wire__ToolReport__Kind kind);
+const struct admin_tool_report *admin_status_tool_report(const struct admin_status *status,
+                                                         enum admin_tool kind);
 /* Whether any node has answered. */
 bool admin_status_has_answer(const struct admin_status *status);
 
@@ -95,60 +90,119 @@ uint32_t admin_status_node_id(const struct admin_status_node *node);
 const struct admin_status_node *admin_status_listed(const struct admin_status *status, uint32_t id);
 const struct admin_status_node *admin_status_answering(const struct admin_status *status,
                                                        uint32_t id);
-const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *status, uint32_t id);
+const struct admin_node_report *admin_status_report(const struct admin_status *status, uint32_t id);
 /* Returns the entry at which the node has answered with its data, even if it is in trouble. NULL: there is none. */
 const struct admin_status_node *admin_status_with_data(const struct admin_status *status,
                                                        uint32_t id);
 /* Why the node `id` does not report its replica of the group (static memory). NULL: it does. */
 const char *admin_status_missing(const struct admin_status *status, uint32_t group, uint32_t id);
-/* The cluster's next group, or UINT32_MAX. Removed groups leave gaps in the ids, and a recovery leaves
- * large ones. Without a map every group may exist. */
-uint32_t admin_status_group_after(const struct admin_status *status, uint32_t group);
 
 /* Whether a node with the cluster id `said` belongs to `cluster`. If that is still unknown, sets it
  * to `said`. */
 bool admin_status_belongs(struct wire_id *cluster, const struct wire_id *said);
 
-struct admin_leader { /* All zero if no replica leads and serves. */
-    const Torc__Wire__ReplicaStatus *replica;
-    const Torc__Wire__StatusReply *reply; /* Its node's answer. */
-    uint32_t node;
-    const char *address; /* NULL also if there is no map, or it lacks the node. */
+/* A shard, as the map and the reports show it. Only admin_status_shard decides who leads. */
+struct admin_shard {
+    uint32_t id;
+    const struct cluster_map_group *group; /* NULL: there is no map, or it lacks the shard. */
+    /* These are all zero if no replica leads and serves. */
+    const struct admin_replica_report *leader;
+    const struct admin_node_report *leader_report;
+    uint32_t leader_node;
+    const char *leader_address; /* NULL also if there is no map, or it lacks the node. */
+    /* Tells the size: of the replicas that know it, the one that has applied the most, or else admin_unreported. So
+     * a shard has a size without a leader. */
+    const struct admin_replica_report *size;
 };
-struct admin_leader admin_status_leader(const struct admin_status *status, uint32_t group);
+struct admin_shard admin_status_shard(const struct admin_status *status, uint32_t id);
+/* Visits the shards of the map, from shard 0 on, as admin_status_visit_node does. Without a map, each id up to the
+ * highest one that a replica reports may exist. */
+bool admin_status_visit_shard(const struct admin_status *status, struct admin_shard *shard);
+/* Returns the report of the node that leads shard 0, and so judges the other nodes. NULL: none does. */
+const struct admin_node_report *admin_status_judge(const struct admin_status *status);
 bool admin_status_is_led(const struct admin_status *status, uint32_t group);
 /* Whether that leader is this replica. One that only says that it leads may have been replaced. */
 bool admin_status_is_leader(const struct admin_status *status,
-                            const Torc__Wire__ReplicaStatus *replica);
+                            const struct admin_replica_report *replica);
 /* Returns the map's first group without a leader, or NULL. */
 const struct cluster_map_group *admin_status_leaderless(const struct admin_status *status);
-/* Returns the node's answer if it is up (admin_node_is_up), or NULL. */
-const Torc__Wire__StatusReply *admin_status_up(const struct admin_status *status, uint32_t id);
+/* Returns the node's answer if it is up (admin_report_is_up), or NULL. */
+const struct admin_node_report *admin_status_up(const struct admin_status *status, uint32_t id);
 
 /* Says why a group from 0 to shard_count is not served. Empty: all
  * groups are served, even if some nodes do not answer. */
 struct admin_text admin_status_flaw(const struct admin_status *status, uint32_t shard_count);
-
-/* Returns the node's version. Releases before 0.14.0 all report 0.1.0 or nothing, so
- * their version is 0.LEVEL.0 with the highest feature level that they run. */
-struct admin_text admin_status_version(const Torc__Wire__StatusReply *reply);
-/* Returns for how long no node has heard node `id`, as far as the node of this reply knows. If that one leads shard 0,
- * this is the time that counts for replace_after. 0: some node has heard it in the last seconds. */
-uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t id);
-/* Returns what the judge says of a node whose heartbeats it misses. NULL: it hears them. */
-const Torc__Wire__SilentPeer *admin_status_silence(const Torc__Wire__StatusReply *judge,
-                                                   uint32_t id);
-/* Returns 0 if the node has no such counter. */
-uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *name);
-/* Returns the replica that tells the size of a group: of those that know it, the one that has applied the
- * most. So a group has a size without a leader. NULL: none knows it. */
-const Torc__Wire__ReplicaStatus *admin_status_size(const struct admin_status *status,
-                                                   uint32_t group);
 
 /* Whether `torc-admin recover` has begun a recovery, and the newest map does not say that it has ended. */
 bool admin_status_has_unfinished_recovery(const struct admin_status *status);
 
 /* The highest group that any replica reports or the map has. */
 uint32_t admin_status_group_max(const struct admin_status *status);
+
+/* PREVIOUS { */
+struct admin_walk {
+    const struct admin_status_node *node;
+    const Torc__Wire__StatusReply *reply;
+    const Torc__Wire__ReplicaStatus *replica;
+    struct admin_visit visit;
+};
+static inline bool admin_status_next_replica(const struct admin_status *status,
+                                             struct admin_walk *at)
+{
+    if (!admin_status_visit_replica(status, &at->visit))
+        return false;
+    at->node = at->visit.node;
+    at->reply = at->visit.report->previous;
+    at->replica = at->reply->replicas[at->visit.replicas_seen - 1];
+    return true;
+}
+static inline const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *status,
+                                                                uint32_t id)
+{
+    const struct admin_node_report *report = admin_status_report(status, id);
+    return report == NULL ? NULL : report->previous;
+}
+static inline const Torc__Wire__ToolReport *admin_status_tool(const struct admin_status *status,
+                                                              Torc__Wire__ToolReport__Kind kind)
+{
+    const struct admin_tool_report *newest =
+        admin_status_tool_report(status, (enum admin_tool)kind);
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        for (size_t i = 0; i < at.report->tool_count; i++) {
+            if (&at.report->tools[i] == newest)
+                return at.report->previous->tools[i];
+        }
+    }
+    return NULL;
+}
+struct admin_leader {
+    const Torc__Wire__ReplicaStatus *replica;
+    const Torc__Wire__StatusReply *reply;
+    uint32_t node;
+    const char *address;
+};
+static inline struct admin_leader admin_status_leader(const struct admin_status *status,
+                                                      uint32_t group)
+{
+    const struct admin_shard shard = admin_status_shard(status, group);
+    if (shard.leader == NULL)
+        return (struct admin_leader){NULL};
+    const Torc__Wire__StatusReply *reply = shard.leader_report->previous;
+    return (struct admin_leader){reply->replicas[shard.leader - shard.leader_report->replicas],
+                                 reply, shard.leader_node, shard.leader_address};
+}
+static inline struct admin_text admin_status_version(const Torc__Wire__StatusReply *reply)
+{
+    return admin_text("%s", reply->version);
+}
+static inline uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t id)
+{
+    for (size_t i = 0; i < judge->n_silent_peers; i++) {
+        if (judge->silent_peers[i]->node == id && judge->silent_peers[i]->unheard_ms > 3000)
+            return judge->silent_peers[i]->unheard_ms - 1;
+    }
+    return 0;
+}
+/* } PREVIOUS */
 
 #endif /* TORC_ADMIN_CLIENT_STATUS_H */

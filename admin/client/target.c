@@ -9,6 +9,7 @@
 #include "admin/client/discover.h"
 #include "admin/client/level.h"
 #include "admin/client/map.h"
+#include "admin/client/messages.h"
 #include "admin/client/name_wait.h"
 #include "lib/base/hex.h"
 #include "lib/net/address.h"

@@ -11,7 +11,6 @@
 #include "admin/client/keys.h"
 #include "admin/client/map.h"
 #include "lib/base/advice.h"
-#include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/map.h"
 
 enum { ADMIN_TARGET_NODES_MAX = 256, ADMIN_TARGET_ADDRESS_SIZE = 256 };

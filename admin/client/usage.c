@@ -5,6 +5,7 @@
 #include "admin/cli/text.h"
 #include "admin/cli/wait.h"
 #include "admin/client/map.h"
+#include "admin/client/messages.h"
 #include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/map.h"
@@ -172,39 +173,22 @@ struct ring_usage admin_usage_of_shard(const struct admin_ring_usage *usage,
 
 /* ---- Asking ---- */
 
-struct asking {
-    const struct admin_status *status;
-    Torc__Wire__StatusReply *replies[ADMIN_TARGET_NODES_MAX];
-};
-
-static void node_ask(struct admin_caller *caller, size_t index, void *context)
-{
-    struct asking *asking = context;
-    const struct admin_status_node *node = &asking->status->nodes[index];
-    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    if (node->reply == NULL)
-        return;
-    request.id = index + 1;
-    request.usage = true;
-    (void)!admin_caller_ask_status(caller, node->address, node->reply->node, &request,
-                                   USAGE_TIMEOUT_MS, NULL, &asking->replies[index]);
-}
-
 /* Replaces the table, which may be all zero. Returns false if a node that had answered for `status` has not
  * answered now. */
 static bool ask_once(const struct admin_status *status, struct admin_ring_usage *usage)
 {
-    struct asking asking = {.status = status};
+    Torc__Wire__StatusReply *replies[ADMIN_TARGET_NODES_MAX];
+    const char *reasons[ADMIN_TARGET_NODES_MAX];
     struct admin_ring_usage earlier = *usage;
     bool have_all_answered = true;
-    admin_ask_each(&status->cluster, status->count, node_ask, &asking);
-    admin_usage_from_replies(status, asking.replies, earlier.vnodes == NULL ? NULL : &earlier,
-                             usage);
+    admin_status_ask_more(status, &ADMIN_MESSAGE(StatusRequest, status_request, .usage = true),
+                          USAGE_TIMEOUT_MS, replies, reasons);
+    admin_usage_from_replies(status, replies, earlier.vnodes == NULL ? NULL : &earlier, usage);
     admin_usage_free(&earlier);
     for (size_t i = 0; i < status->count; i++) {
-        if (asking.replies[i] != NULL)
-            torc__wire__status_reply__free_unpacked(asking.replies[i], NULL);
-        else if (status->nodes[i].reply != NULL)
+        if (replies[i] != NULL)
+            torc__wire__status_reply__free_unpacked(replies[i], NULL);
+        else if (status->nodes[i].report != NULL)
             have_all_answered = false;
     }
     return have_all_answered;

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "admin/client/status.h"
+#include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/usage.h"
 

@@ -8,15 +8,15 @@
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
 #include "admin/client/level.h"
-#include "admin/client/look.h"
 #include "admin/client/map.h"
+#include "admin/client/name_wait.h"
 #include "admin/client/names.h"
 
 enum { STALL_MS = 10000, STALL_PAUSE_MS = 50 };
 
-enum cluster_liveness admin_view_liveness(const Torc__Wire__StatusReply *reply)
+enum cluster_liveness admin_view_liveness(const struct admin_node_report *report)
 {
-    return reply == NULL ? CLUSTER_SILENT : reply->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
+    return report == NULL ? CLUSTER_SILENT : report->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
 }
 
 /* A plan needs all rules of the map, so a view does not take one of a higher level than this program knows. */
@@ -29,14 +29,17 @@ static void take_status(struct admin_view *view)
 {
     const struct cluster_map *map = view->status.map;
     if (map != NULL && map->version > view->map.version) {
-        if (is_readable(map))
+        if (is_readable(map) || view->only_reads)
             cluster_map_copy(&view->map, map);
         else
             admin_fail(ADMIN_MAP_UNREADABLE);
     }
     for (uint32_t at = 0; at < view->map.node_count; at++) {
-        view->replies[at] = admin_status_up(&view->status, view->map.nodes[at].id);
-        view->liveness[at] = admin_view_liveness(view->replies[at]);
+        view->reports[at] = admin_status_up(&view->status, view->map.nodes[at].id);
+        view->liveness[at] = admin_view_liveness(view->reports[at]);
+        /* PREVIOUS { */
+        view->replies[at] = view->reports[at] == NULL ? NULL : view->reports[at]->previous;
+        /* } PREVIOUS */
     }
 }
 
@@ -45,8 +48,8 @@ static bool may_be_stalled(const struct admin_status *status)
 {
     for (size_t i = 0; i < status->count && status->map == NULL; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        if (node->reply != NULL
-                ? node->reply->initialised
+        if (node->report != NULL
+                ? node->report->initialised
                 : !admin_failure_is_of_key(node->failure) && node->failure != ADMIN_FAILURE_NAME)
             return true;
     }
@@ -62,6 +65,37 @@ static void stall_outlast(struct admin_view *view)
     }
 }
 
+static bool awaits_name(const struct admin_status *status)
+{
+    for (size_t i = 0; i < status->count && status->map == NULL; i++) {
+        if (status->nodes[i].report != NULL ||
+            admin_name_may_cure(status->nodes[i].address, status->nodes[i].failure))
+            return true;
+    }
+    return false;
+}
+
+/* Waits longer for silent nodes than a status does, and says what is wrong. After 0, the status has a valid map, and
+ * the target has every node of it. */
+static int look(struct admin_view *view, const struct admin_target_options *where)
+{
+    struct cluster_map *map;
+    struct admin_wait wait = admin_name_wait_begin();
+    int code = admin_target_find(where, &view->target);
+    if (code == 0)
+        code = admin_target_map(&view->target, &map); /* Prints the error if no node has a map. */
+    if (code != 0)
+        return code;
+    admin_map_free(map);
+    admin_status_discover(&view->target, &view->status);
+    /* A node has just given a map, but a busy machine may miss the next question. */
+    while (awaits_name(&view->status) && admin_wait_next(&wait)) {
+        admin_status_free(&view->status);
+        admin_status_discover(&view->target, &view->status);
+    }
+    return view->status.map != NULL ? 0 : admin_fail(ADMIN_NO_MORE_ANSWERS);
+}
+
 static int view_open(struct admin_view *view, const struct admin_target_options *where,
                      bool is_patient)
 {
@@ -73,10 +107,9 @@ static int view_open(struct admin_view *view, const struct admin_target_options 
     admin_status_discover(&view->target, &view->status);
     if (is_patient)
         stall_outlast(view);
-    if (view->status.map ==
-        NULL) { /* This waits longer for silent nodes, and says what is wrong. */
+    if (view->status.map == NULL) {
         admin_status_free(&view->status);
-        code = admin_look(where, &view->target, &view->status);
+        code = look(view, where);
     }
     if (code == 0)
         code = admin_level_check(view->status.map);
@@ -98,6 +131,31 @@ int admin_view_open_patiently(struct admin_view *view, const struct admin_target
     return view_open(view, where, true /* is_patient */);
 }
 
+int admin_view_open_to_read(struct admin_view *view, const struct admin_target_options *where)
+{
+    memset(view, 0, sizeof(*view));
+    cluster_map_init(&view->map, base_allocator_system());
+    view->only_reads = true;
+    const int code = look(view, where);
+    take_status(view);
+    return code;
+}
+
+int admin_view_main(const struct admin_usage *usage, const struct admin_view_command *command,
+                    int argc, char **argv)
+{
+    static struct admin_view view;
+    struct admin_command_line line;
+    int code = admin_command_line_read(usage, command->json_help, argc, argv, &line);
+    if (code >= 0)
+        return code;
+    code = command->open(&view, &line.where);
+    if (code == 0)
+        code = command->run(&view, argv + 1, line.json);
+    admin_view_close(&view);
+    return code;
+}
+
 /* Returns whether it has skipped a node. */
 static bool refresh(struct admin_view *view, bool may_skip)
 {
@@ -105,7 +163,7 @@ static bool refresh(struct admin_view *view, bool may_skip)
     view->target.count = view->map.node_count;
     for (uint32_t i = 0; i < view->map.node_count; i++) {
         view->target.ids[i] = view->map.nodes[i].id;
-        view->target.is_skipped[i] = may_skip && view->replies[i] == NULL;
+        view->target.is_skipped[i] = may_skip && view->reports[i] == NULL;
         skips = skips || view->target.is_skipped[i];
         memcpy(view->target.addresses[i], view->map.nodes[i].address, CLUSTER_ADDRESS_SIZE);
     }
@@ -119,7 +177,7 @@ static bool refresh(struct admin_view *view, bool may_skip)
 static bool has_all_leaders(const struct admin_view *view)
 {
     uint32_t at = 0;
-    while (at < view->map.group_count && admin_view_leader(view, &view->map.groups[at]) != NULL)
+    while (at < view->map.group_count && admin_view_is_led(view, view->map.groups[at].id))
         at++;
     return at == view->map.group_count;
 }
@@ -156,35 +214,44 @@ void admin_view_close(struct admin_view *view)
     cluster_map_fini(&view->map);
 }
 
-const Torc__Wire__StatusReply *admin_view_node(const struct admin_view *view, uint32_t node)
+const struct admin_node_report *admin_view_node(const struct admin_view *view, uint32_t node)
 {
     const struct cluster_map_node *found = cluster_map_find_node(&view->map, node);
-    return found == NULL ? NULL : view->replies[found - view->map.nodes];
+    return found == NULL ? NULL : view->reports[found - view->map.nodes];
 }
 
-const Torc__Wire__ReplicaStatus *admin_view_replica(const struct admin_view *view,
-                                                    const struct cluster_map_replica *replica)
+const struct admin_replica_report *admin_view_report_of(const struct admin_view *view,
+                                                        const struct cluster_map_replica *replica)
 {
-    const Torc__Wire__StatusReply *reply = admin_view_node(view, replica->node);
-    for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
-        if (reply->replicas[i]->replica == replica->id)
-            return reply->replicas[i];
+    const struct admin_node_report *report =
+        replica == NULL ? NULL : admin_view_node(view, replica->node);
+    for (size_t i = 0; report != NULL && i < report->replica_count; i++) {
+        if (report->replicas[i].replica == replica->id)
+            return &report->replicas[i];
     }
-    return NULL;
+    return &admin_unreported;
 }
 
 bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node)
 {
-    const Torc__Wire__StatusReply *reply = admin_status_reply(&view->status, node);
-    return reply != NULL && reply->trouble[0] != '\0';
+    const struct admin_node_report *report = admin_status_report(&view->status, node);
+    return report != NULL && report->trouble[0] != '\0';
 }
 
-const struct cluster_map_replica *admin_view_leader(const struct admin_view *view,
-                                                    const struct cluster_map_group *group)
+struct admin_shard admin_view_shard(const struct admin_view *view, uint32_t id)
 {
-    const struct cluster_map_replica *leader =
-        cluster_map_replica_on(group, admin_status_leader(&view->status, group->id).node);
-    return leader != NULL && admin_view_replica(view, leader) != NULL ? leader : NULL;
+    struct admin_shard shard = admin_status_shard(&view->status, id);
+    shard.group = cluster_map_find_group(&view->map, id);
+    if (shard.group == NULL ||
+        admin_view_report_of(view, cluster_map_replica_on(shard.group, shard.leader_node)) ==
+            &admin_unreported)
+        return (struct admin_shard){id, shard.group, .size = shard.size};
+    return shard;
+}
+
+bool admin_view_is_led(const struct admin_view *view, uint32_t id)
+{
+    return admin_view_shard(view, id).leader != NULL;
 }
 
 /* ---- Arguments ---- */

@@ -15,16 +15,21 @@ struct admin_view { /* It is large, and points into itself: keep it in static me
     struct admin_target target;
     struct admin_status status;
     struct cluster_map map;
-    /* In the order of the map's nodes. A reply is NULL if the node takes no part in the cluster. */
-    const Torc__Wire__StatusReply *replies[CLUSTER_MAP_NODES_MAX];
+    /* In the order of the map's nodes. A report is NULL if the node takes no part in the cluster. */
+    const struct admin_node_report *reports[CLUSTER_MAP_NODES_MAX];
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
+    const Torc__Wire__StatusReply *replies[CLUSTER_MAP_NODES_MAX]; /* PREVIOUS */
     /* A command sets this while clients wait for it. Each refresh then leaves out the nodes that have not answered the
      * last one, since each of those costs a second. It asks them only if some shard seems to have no leader. */
     bool is_hurried;
+    bool only_reads;
 };
 
 /* Returns 0, or the exit status after it has printed what is wrong. Close the view in both cases. */
 int admin_view_open(struct admin_view *view, const struct admin_target_options *where);
+/* The same for a command that makes no plan. It also takes a cluster of a higher level than this program knows, and
+ * warns if two clusters have the id. */
+int admin_view_open_to_read(struct admin_view *view, const struct admin_target_options *where);
 /* Asks the nodes of the map again. The map never gets older: if no node answers, it stays. */
 void admin_view_refresh(struct admin_view *view);
 /* These two ask again for 10 s while no node gives a map, since a busy host or a shared disk can stall all nodes at once.
@@ -36,18 +41,29 @@ void admin_view_close(struct admin_view *view);
  * map, and neither refresh nor close the view. */
 bool admin_view_borrow(struct admin_view *view, const struct admin_status *status);
 
-/* `reply` may be NULL. */
-enum cluster_liveness admin_view_liveness(const Torc__Wire__StatusReply *reply);
+struct admin_view_command {
+    int (*open)(struct admin_view *view, const struct admin_target_options *where);
+    int (*run)(struct admin_view *view, char **arguments, bool json); /* Returns the exit status. */
+    const char *json_help; /* NULL: the usual help of --json. */
+};
+/* Runs a command whose only options are --nodes, --dir and --json. */
+int admin_view_main(const struct admin_usage *usage, const struct admin_view_command *command,
+                    int argc, char **argv);
 
-/* These return NULL if the node does not answer, or reports no such replica. */
-const Torc__Wire__StatusReply *admin_view_node(const struct admin_view *view, uint32_t node);
-const Torc__Wire__ReplicaStatus *admin_view_replica(const struct admin_view *view,
-                                                    const struct cluster_map_replica *replica);
+/* `report` may be NULL. */
+enum cluster_liveness admin_view_liveness(const struct admin_node_report *report);
+
+/* Returns NULL unless the node is up. */
+const struct admin_node_report *admin_view_node(const struct admin_view *view, uint32_t node);
+/* Returns admin_unreported if `replica` is NULL, or its node is not up or reports no such replica. */
+const struct admin_replica_report *admin_view_report_of(const struct admin_view *view,
+                                                        const struct cluster_map_replica *replica);
 /* Whether the node runs but takes part in nothing, as one with a damaged state does. */
 bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node);
-/* Returns the replica that leads the group and serves, or NULL. */
-const struct cluster_map_replica *admin_view_leader(const struct admin_view *view,
-                                                    const struct cluster_map_group *group);
+/* As admin_status_shard, but with the view's map. Plans need that map to have the leader's replica, so any other leader
+ * counts as none. */
+struct admin_shard admin_view_shard(const struct admin_view *view, uint32_t id);
+bool admin_view_is_led(const struct admin_view *view, uint32_t id);
 
 /* These find what an argument names. They return NULL after they have printed what is wrong. */
 const struct cluster_map_node *admin_view_named_node(const struct admin_view *view,
@@ -56,5 +72,20 @@ const struct cluster_map_group *admin_view_named_group(const struct admin_view *
                                                        const char *text);
 /* Whether the argument names a node that has left the cluster. */
 bool admin_view_names_former_node(const struct admin_view *view, const char *text);
+
+/* PREVIOUS { */
+static inline const Torc__Wire__ReplicaStatus *
+admin_view_replica(const struct admin_view *view, const struct cluster_map_replica *replica)
+{
+    const struct admin_replica_report *report = admin_view_report_of(view, replica);
+    const struct admin_node_report *node = admin_view_node(view, replica->node);
+    return report == &admin_unreported ? NULL : node->previous->replicas[report - node->replicas];
+}
+static inline const struct cluster_map_replica *
+admin_view_leader(const struct admin_view *view, const struct cluster_map_group *group)
+{
+    return cluster_map_replica_on(group, admin_view_shard(view, group->id).leader_node);
+}
+/* } PREVIOUS */
 
 #endif /* TORC_ADMIN_CLIENT_VIEW_H */

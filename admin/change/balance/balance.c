@@ -6,6 +6,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/call.h"
+#include "admin/client/changes.h"
 #include "admin/client/view.h"
 #include "admin/change/rebalance/pace.h"
 #include "admin/inspect/status/balancer.h"
@@ -91,9 +92,7 @@ static void leftovers_print(const struct admin_view *view, FILE *out)
     bool is_last =
         balancing->decision_count > 0 &&
         balancing->decisions[balancing->decision_count - 1].cause == CLUSTER_CAUSE_AUTOMATIC;
-    uint32_t vnodes = 0, replicas = 0;
-    for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++)
-        vnodes += map->targets[v] != map->owners[v];
+    uint32_t replicas = 0;
     for (uint32_t g = 0; g < map->group_count; g++)
         replicas += cluster_repair_is_under_way(map, &map->groups[g]);
     if (balancer_moves_are_automatic(map))
@@ -101,7 +100,7 @@ static void leftovers_print(const struct admin_view *view, FILE *out)
                     "The moves of %s are ordered already. They continue, within the throttle "
                     "and the window.\n`torc-admin rebalance --cancel` leaves the vnodes where they "
                     "are.\n",
-                    admin_counted(vnodes, "vnode").text);
+                    admin_counted(admin_map_moves_left(map), "vnode").text);
     else if (is_last && replicas > 0)
         admin_print(out,
                     "Replicas that are on their way still arrive; `torc-admin replica list` shows "
@@ -112,43 +111,10 @@ static void leftovers_print(const struct admin_view *view, FILE *out)
 
 /* ---- Changing ---- */
 
-static int place_send(const struct admin_view *view, Torc__Wire__Place *place, const char *remark)
-{
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    place->id = 1;
-    return admin_place(view->status.map, place, ADMIN_PLACE_TIMEOUT_MS, text) == TORC_OK
-               ? 0
-               : admin_fail("%s%s", text, remark);
-}
-
-/* A choice replaces the weights too, so this sends those of the map again. */
-static int measure_send(const struct admin_view *view, enum cluster_measure measure)
-{
-    static uint32_t groups[CLUSTER_GROUPS_MAX], weights[CLUSTER_GROUPS_MAX];
-    Torc__Wire__BalanceChoice choice = TORC__WIRE__BALANCE_CHOICE__INIT;
-    Torc__Wire__SetTargets targets = TORC__WIRE__SET_TARGETS__INIT;
-    for (const struct cluster_map_group *group = view->map.groups;
-         group < view->map.groups + view->map.group_count; group++) {
-        if (!group->has_weight)
-            continue;
-        groups[choice.n_groups++] = group->id;
-        weights[choice.n_weights++] = group->weight;
-    }
-    choice.groups = groups;
-    choice.weights = weights;
-    choice.by = measure;
-    targets.choice = &choice;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_TARGETS, set_targets, &targets);
-    return place_send(view, &place, "");
-}
-
 static int refresh(struct admin_view *view, const char *remark)
 {
     admin_view_refresh(view);
-    return view->status.map != NULL
-               ? 0
-               : admin_fail("%sthe nodes do not answer any more; `torc-admin status` may say more",
-                            remark);
+    return view->status.map != NULL ? 0 : admin_fail("%s" ADMIN_NO_MORE_ANSWERS, remark);
 }
 
 /* The measure comes first, so that the balancer never runs with the old one. */
@@ -157,15 +123,17 @@ static int wish_send(struct admin_view *view, const struct admin_balance_wish *w
     /* The question may have been open for long, and the settings that stay must be the newest. */
     int code = refresh(view, "nothing was changed: ");
     if (code == 0 && wish->by != NULL)
-        code = measure_send(view, wish->measure);
+        code = admin_outcome_check(
+            admin_change_send(view->status.map, admin_change_measure(&view->map, wish->measure)));
     if (code != 0)
         return code;
     struct cluster_balancing wanted = view->map.balancing;
     admin_balance_wish_apply(wish, &wanted);
-    Torc__Wire__AutoBalance message = cluster_auto_balance_message(&wanted.automatic);
-    Torc__Wire__Place place = ADMIN_PLACE(SET_AUTO_BALANCE, set_auto_balance, &message);
-    code = place_send(view, &place, wish->by != NULL ? "; --by has taken effect" : "");
-    return code != 0 ? code : refresh(view, "the settings are changed, but ");
+    const struct admin_outcome outcome =
+        admin_change_send(view->status.map, admin_change_balancer(&wanted.automatic));
+    if (outcome.status != TORC_OK)
+        return admin_fail("%s%s", outcome.text, wish->by != NULL ? "; --by has taken effect" : "");
+    return refresh(view, "the settings are changed, but ");
 }
 
 static int change(struct admin_view *view, const struct options *options, FILE *out)

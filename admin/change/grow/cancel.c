@@ -108,7 +108,6 @@ int admin_resize_cancel(struct admin_resize *run)
     int code = check_meaning(run, title.text);
     if (code != 0)
         return code;
-    Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
     if (run->force) {
         const struct admin_text effect =
             admin_text("The order \"%s\" ends as it stands. Moves that are under way continue, and "
@@ -118,21 +117,17 @@ int admin_resize_cancel(struct admin_resize *run)
             fprintf(admin_out(), "%s\n", effect.text);
         else
             admin_harm(ADMIN_ENDS_PROTECTION, "%s", effect.text);
-        change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_STOP;
-        change.stop = run->order.number;
         run->order.state = CLUSTER_ORDER_STOPPED;
     } else {
         code = describe_cancel(run, title.text);
         if (code == 0 && !is_repeated && !cluster_order_has_one_step(&run->order))
             admin_harm_of_moves();
-        change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_CANCEL;
-        change.cancel = run->order.number;
     }
     if (code != 0 || admin_is_dry_run)
         return code;
     if (!admin_agree("Continue?"))
         return 1;
-    code = admin_resize_send(run, &change);
+    code = admin_resize_send(run, NULL /* wish */);
     if (code == 0)
         code = admin_resize_set_throttle(run);
     return code != 0 ? code : admin_resize_follow(run);

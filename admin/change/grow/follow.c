@@ -102,36 +102,26 @@ static void take_stored(struct admin_resize *run)
         run->order.state = outcome_by_nodes(&run->order, map);
 }
 
-/* Sends a change without the order's step, which the map would refuse. If an answer is lost, the next try finds a new
- * shard in the map, which then tells whose shard that is. */
-static int send_bare(struct admin_resize *run, Torc__Wire__Place place)
-{
-    const bool adds = place.change_case == TORC__WIRE__PLACE__CHANGE_ADD_GROUP;
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    place.order_step = NULL;
-    if (adds)
-        place.add_group->command = run->order.wish.command;
-    if (place.change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER ||
-        admin_order_try_place(&run->command, &place, text) == TORC_OK)
-        return 0;
-    const struct cluster_map_group *added =
-        adds ? cluster_map_find_group(&run->command.view.map, place.add_group->id) : NULL;
-    if (added == NULL)
-        return admin_fail("%s", text);
-    return added->added_by == run->order.wish.command
-               ? 0
-               : admin_fail("another command has added shard %u meanwhile; `torc-admin shard list` "
-                            "shows what is there",
-                            added->id);
-}
-
+/* If an answer is lost, the next try finds a new shard in the map, which then tells whose shard that is. */
 static int make_changes(struct admin_resize *run, struct order_changes *changes)
 {
-    for (const Torc__Wire__Place *place; (place = order_changes_next(changes, &run->order)) != NULL;
-         cluster_order_advance(&run->order, place)) {
-        if (send_bare(run, *place) != 0)
-            return 1;
+    struct cluster_order after = run->order;
+    struct admin_change change;
+    for (uint32_t id; admin_change_next(changes, &after, &change, &id); run->order = after) {
+        const struct admin_outcome outcome = admin_order_try_place(&run->command, change);
+        if (outcome.status == TORC_OK)
+            continue;
+        const struct cluster_map_group *added =
+            id == 0 ? NULL : cluster_map_find_group(&run->command.view.map, id);
+        if (added == NULL)
+            return admin_fail("%s", outcome.text);
+        if (added->added_by != run->order.wish.command)
+            return admin_fail(
+                "another command has added shard %u meanwhile; `torc-admin shard list` "
+                "shows what is there",
+                added->id);
     }
+    run->order = after;
     return 0;
 }
 
@@ -142,7 +132,7 @@ static int take_local_steps(struct admin_resize *run, struct admin_order_progres
     const struct admin_view *view = &run->command.view;
     int code = 0;
     while (code == 0 && cluster_order_is_under_way(&run->order) &&
-           admin_view_leader(view, &view->map.groups[0]) != NULL) {
+           admin_view_is_led(view, CLUSTER_PLACEMENT_GROUP)) {
         struct order_verdict verdict;
         struct order_changes *changes = order_step(admin_resize_facts(run), &verdict);
         if (changes == NULL) {

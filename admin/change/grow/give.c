@@ -56,16 +56,6 @@ static bool is_given(const struct admin_resize *run)
     return run->order.revision == run->command.view.map.order.revision;
 }
 
-static int send_wish(struct admin_resize *run, const struct cluster_order *wish)
-{
-    Torc__Wire__ShardWish part;
-    Torc__Wire__Order message = cluster_order_message(wish, &part);
-    Torc__Wire__ChangeOrder change = TORC__WIRE__CHANGE_ORDER__INIT;
-    change.action_case = TORC__WIRE__CHANGE_ORDER__ACTION_GIVE;
-    change.give = &message;
-    return admin_resize_send(run, &change);
-}
-
 /* ---- The plan ---- */
 
 /* Returns 0 if there is none. A joiner may still lack the map, and the first step waits for that. */
@@ -76,7 +66,7 @@ static uint32_t silent_node(const struct admin_resize *run)
         const struct cluster_map_node *node = &view->map.nodes[at];
         bool has_just_joined = cluster_order_fills(&run->order, node->id) &&
                                !cluster_map_has_replicas_on(&view->map, node->id);
-        if (node->state == CLUSTER_NODE_ACTIVE && view->replies[at] == NULL && !has_just_joined &&
+        if (node->state == CLUSTER_NODE_ACTIVE && view->reports[at] == NULL && !has_just_joined &&
             admin_resize_joiner(run, node->id) == NULL &&
             cluster_order_role(&run->order, node->id) != CLUSTER_ROLE_DEAD)
             return node->id;
@@ -185,7 +175,7 @@ static int give_order(struct admin_resize *run)
         return join_order(run);
     if (run->plan.is_needless && !has_dead(run))
         return do_nothing(run);
-    return send_wish(run, &wish) != 0 ? 1 : admin_resize_follow(run);
+    return admin_resize_send(run, &wish) != 0 ? 1 : admin_resize_follow(run);
 }
 
 static int propose(struct admin_resize *run)
@@ -269,5 +259,5 @@ int admin_resize_give_step(struct admin_resize *run)
         admin_resize_set_throttle(run) != 0)
         return 1;
     run->is_local |= !cluster_order_fits_level(&wish, &run->command.view.map);
-    return send_wish(run, &wish);
+    return admin_resize_send(run, &wish);
 }

@@ -93,9 +93,9 @@ static enum meaning look_up(const struct cluster_map *map, char name[CLUSTER_ADD
         admin_discovery_add(&discovery, address, strlen(address)) == 0 &&
         admin_discover(&discovery, false /* whole_machines */, 0 /* deadline_ms */) == 0;
     enum meaning meaning = WRONG;
-    if (is_asked && found->reply == NULL)
+    if (is_asked && found->report == NULL)
         meaning = SILENT;
-    if (is_asked && found->reply != NULL && found->reply->initialised &&
+    if (is_asked && found->report != NULL && found->report->initialised &&
         memcmp(&found->cluster, &map->cluster, WIRE_ID_SIZE) == 0) {
         const struct cluster_map_node *node = admin_map_node_with(map, &found->node.storage);
         bool has_port = net_address_port(name) != 0;

@@ -36,7 +36,7 @@ static int watch(struct admin_resize *run)
 static int wait_for_leader(struct admin_order *command)
 {
     struct admin_wait wait = admin_wait_for(command->patience_ms, LOOK_INTERVAL_MS);
-    while (admin_view_leader(&command->view, &command->view.map.groups[0]) == NULL) {
+    while (!admin_view_is_led(&command->view, CLUSTER_PLACEMENT_GROUP)) {
         admin_wait_say(&wait, "waiting for a leader of shard 0");
         if (!admin_wait_next(&wait))
             return admin_fail("shard 0 has no leader that answers, so the cluster's order is "

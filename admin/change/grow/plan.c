@@ -131,9 +131,9 @@ int admin_resize_measure(struct admin_resize *run)
 
 /* ---- The planner's input ---- */
 
-static struct order_node node_of(const Torc__Wire__StatusReply *reply)
+static struct order_node node_of(const struct admin_node_report *report)
 {
-    return (struct order_node){admin_view_liveness(reply), admin_facts_disk(reply)};
+    return (struct order_node){admin_view_liveness(report), admin_facts_disk(report)};
 }
 
 const struct order_facts *admin_resize_facts(const struct admin_resize *run)
@@ -157,20 +157,18 @@ const struct order_facts *admin_resize_facts(const struct admin_resize *run)
     for (uint32_t at = 0; at < view->map.node_count; at++) {
         /* A node that joins may still lack the map, and has then answered only the discovery. */
         const struct admin_found *joiner = admin_resize_joiner(run, view->map.nodes[at].id);
-        nodes[at] = node_of(view->replies[at] == NULL && joiner != NULL ? joiner->reply
-                                                                        : view->replies[at]);
+        nodes[at] = node_of(view->reports[at] == NULL && joiner != NULL ? joiner->report
+                                                                        : view->reports[at]);
     }
     for (const struct admin_found *found = discovery->found;
          found < discovery->found + discovery->count; found++) {
         if (cluster_map_had_node(&view->map, found->node.id))
             continue;
-        nodes[view->map.node_count + facts.newcomer_count] = node_of(found->reply);
+        nodes[view->map.node_count + facts.newcomer_count] = node_of(found->report);
         newcomers[facts.newcomer_count++] = found->node;
     }
-    for (uint32_t g = 0; g < view->map.group_count; g++) {
-        const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[g]);
-        leaders[g] = leader == NULL ? 0 : leader->node;
-    }
+    for (uint32_t g = 0; g < view->map.group_count; g++)
+        leaders[g] = admin_view_shard(view, view->map.groups[g].id).leader_node;
     return &facts;
 }
 

@@ -33,17 +33,14 @@ static uint64_t copies_ms(const struct admin_resize *run, const struct order_cop
     for (uint32_t i = 0; i < copies->count; i++) {
         const struct cluster_replica_move *move = &copies->moves[i];
         /* The shard and the node may be new. */
-        const struct cluster_map_group *group = cluster_map_find_group(&view->map, move->group);
-        const struct cluster_map_replica *leader =
-            group != NULL ? admin_view_leader(view, group) : NULL;
-        const uint32_t sender_id = leader != NULL ? leader->node : move->from;
+        const uint32_t leader = admin_view_shard(view, move->group).leader_node;
+        const uint32_t sender_id = leader != 0 ? leader : move->from;
         const uint32_t sender = cluster_spread_position(&run->plan.later, sender_id);
         const uint32_t receiver = cluster_spread_position(&run->plan.later, move->to);
-        const Torc__Wire__StatusReply *reply = admin_status_reply(&view->status, sender_id);
+        const struct admin_node_report *report = admin_status_report(&view->status, sender_id);
         const uint64_t rate =
-            reply == NULL ? cluster_repair_rate(0, 0)
-                          : cluster_repair_rate(admin_status_counter(reply, "rebuild_rate_max"),
-                                                reply->processors);
+            report == NULL ? cluster_repair_rate(0, 0)
+                           : cluster_repair_rate(report->rebuild_rate_max, report->processors);
         const uint64_t ms = copies->sizes[i] * 1000 / rate;
         sent_ms[sender] += ms;
         received_ms[receiver] += ms / CLUSTER_REPAIR_RECEIVERS_MAX;

@@ -108,18 +108,13 @@ static const char *cost_text(uint64_t bytes_max)
 static void warn_of_full_disks(const struct admin_resize *run)
 {
     const struct admin_status *status = &run->command.view.status;
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *node = status->nodes[i].reply;
-        bool lacks_room = node != NULL && (node->disk_full ||
-                                           admin_status_counter(node, "moves_missing_bytes") > 0);
-        for (size_t r = 0; lacks_room && r < node->n_replicas; r++) {
-            const struct admin_plan_shard *shard =
-                admin_plan_shard(&run->vnodes, node->replicas[r]->group);
-            if (shard != NULL && shard->gets > 0)
-                fprintf(admin_out(),
-                        "WARNING: shard %u gets nothing until node %u has room on its disk\n",
-                        shard->id, node->node);
-        }
+    for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
+        const struct admin_plan_shard *shard = admin_plan_shard(&run->vnodes, at.replica->group);
+        if ((at.report->disk_full || at.report->moves_missing_bytes > 0) && shard != NULL &&
+            shard->gets > 0)
+            fprintf(admin_out(),
+                    "WARNING: shard %u gets nothing until node %u has room on its disk\n",
+                    shard->id, at.report->node);
     }
 }
 
@@ -377,14 +372,7 @@ static int take_automatic_over(struct admin_resize *run)
     uint32_t targets[] = {view->map.owners[vnode], view->map.targets[vnode]};
     const struct cluster_decision decision = {
         .cause = CLUSTER_CAUSE_OPERATOR, .by = run->order.by, .time_ms = admin_unix_ms()};
-    Torc__Wire__Decision message = cluster_decision_message(&decision);
-    Torc__Wire__SetTargets change = TORC__WIRE__SET_TARGETS__INIT;
-    change.n_vnodes = change.n_targets = 2;
-    change.vnodes = vnodes;
-    change.targets = targets;
-    change.decision = &message;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_TARGETS, set_targets, &change);
-    return admin_order_place(&run->command, &place);
+    return admin_order_place(&run->command, admin_change_targets(vnodes, targets, 2, &decision));
 }
 
 static const char *nothing_text(const struct admin_plan *plan)

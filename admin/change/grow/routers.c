@@ -57,14 +57,15 @@ void admin_resize_note_dead(struct admin_resize *run)
 }
 
 /* After a failure, `status` still shows the router, and says how to forget it. */
-static bool nodes_tell(const struct admin_status *status, Torc__Wire__ForgetRouters *forget)
+static bool nodes_tell(const struct admin_status *status, uint32_t *instances, size_t count)
 {
     struct admin_caller *caller = admin_caller_new(&status->cluster);
     bool is_done = true;
-    for (size_t i = 0; i < status->count; i++) {
-        const struct admin_status_node *node = &status->nodes[i];
-        if (node->reply != NULL && node->reply->routers != NULL)
-            is_done &= admin_routers_tell(caller, node, forget) == NULL;
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (at.report->routers != NULL)
+            is_done &= admin_routers_tell(caller, at.node,
+                                          admin_change_forget_routers(
+                                              instances, count, false /* expects_none */)) == NULL;
     }
     admin_caller_free(caller);
     return is_done;
@@ -89,20 +90,19 @@ void admin_resize_forget_routers(struct admin_resize *run)
     const struct admin_status *status = &run->command.view.status;
     const struct admin_router *lost[WIRE_ROUTERS_MAX];
     uint32_t instances[WIRE_ROUTERS_MAX];
-    Torc__Wire__ForgetRouters forget = TORC__WIRE__FORGET_ROUTERS__INIT;
+    size_t count = 0;
     struct admin_routers routers;
     if (run->dead_count == 0)
         return;
-    forget.instances = instances;
     admin_routers_join(status, &routers);
-    for (size_t i = 0; i < routers.count && forget.n_instances < WIRE_ROUTERS_MAX; i++) {
+    for (size_t i = 0; i < routers.count && count < WIRE_ROUTERS_MAX; i++) {
         if (!is_lost(run, &routers.list[i]))
             continue;
-        lost[forget.n_instances] = &routers.list[i];
-        instances[forget.n_instances++] = routers.list[i].instance;
+        lost[count] = &routers.list[i];
+        instances[count++] = routers.list[i].instance;
     }
-    const bool is_done = forget.n_instances > 0 && nodes_tell(status, &forget);
-    for (size_t i = 0; i < forget.n_instances && is_done; i++)
+    const bool is_done = count > 0 && nodes_tell(status, instances, count);
+    for (size_t i = 0; i < count && is_done; i++)
         report_once(run, lost[i]);
     admin_routers_free(&routers);
 }

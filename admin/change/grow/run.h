@@ -105,8 +105,9 @@ json_t *admin_resize_shards_json(const struct cluster_map *map, uint32_t first, 
 
 /* ---- send.c ---- */
 
-/* With an order of one step, it returns when that step is taken. */
-int admin_resize_send(struct admin_resize *run, Torc__Wire__ChangeOrder *change);
+/* Gives the order `wish`. NULL cancels the present one, or with --force stops it. With an order of one step, it returns
+ * when that step is taken. */
+int admin_resize_send(struct admin_resize *run, const struct cluster_order *wish);
 /* Pauses or resumes moves, and sets the throttle if one was given. */
 int admin_resize_set_moves(struct admin_resize *run, bool paused);
 /* Only sets the throttle. */

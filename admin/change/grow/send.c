@@ -3,22 +3,21 @@
  */
 #include "admin/change/grow/run.h"
 
-int admin_resize_send(struct admin_resize *run, Torc__Wire__ChangeOrder *change)
+int admin_resize_send(struct admin_resize *run, const struct cluster_order *wish)
 {
-    Torc__Wire__Place place = ADMIN_PLACE(CHANGE_ORDER, change_order, change);
-    if (!run->is_local && admin_order_place(&run->command, &place) != 0)
+    if (!run->is_local &&
+        admin_order_place(&run->command, wish != NULL ? admin_change_give_order(wish)
+                                                      : admin_change_end_order(run->order.number,
+                                                                               run->force)) != 0)
         return 1;
     return cluster_order_has_one_step(&run->order) ? admin_resize_await_step(run) : 0;
 }
 
 int admin_resize_set_moves(struct admin_resize *run, bool paused)
 {
-    Torc__Wire__MoveSettings settings = TORC__WIRE__MOVE_SETTINGS__INIT;
-    settings.paused = paused;
-    settings.bytes_max =
+    const uint64_t bytes_max =
         run->throttle != NULL ? run->bytes_max : run->command.view.map.moves.bytes_max;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_MOVES, set_moves, &settings);
-    return admin_order_place(&run->command, &place);
+    return admin_order_place(&run->command, admin_change_moves(paused, bytes_max));
 }
 
 int admin_resize_set_throttle(struct admin_resize *run)

@@ -52,9 +52,9 @@ static void print_obstacles(const struct admin_view *view)
         const char *obstacle = node->lost                           ? "was left out by a recovery"
                                : node->state != CLUSTER_NODE_ACTIVE ? "is drained"
                                : listed == NULL                     ? "is not known"
-                               : listed->reply == NULL              ? listed->reason
-                               : view->replies[at] == NULL          ? "takes part in nothing"
-                               : listed->reply->disk_full           ? "has a full disk"
+                               : listed->report == NULL             ? listed->reason
+                               : view->reports[at] == NULL          ? "takes part in nothing"
+                               : listed->report->disk_full          ? "has a full disk"
                                                                     : NULL;
         if (obstacle != NULL)
             fprintf(stderr, "  node %u takes no replica: it %s\n", node->id, obstacle);

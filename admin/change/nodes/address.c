@@ -14,40 +14,21 @@
 #include "admin/client/level.h"
 #include "ring/cluster/addresses.h"
 
-enum { ASK_MS = 1000, ASK_TRIES = 3, STORE_MS = 15000, PAUSE_MS = 100 };
+enum { ASK_MS = 3000, STORE_MS = 15000, PAUSE_MS = 100 };
 
-/* Returns TORC_OK when the node has stored the addresses. */
+/* Tells the node the `known` addresses, or without them its own one. Returns TORC_OK when it has stored that. */
 static enum torc_status tell(struct admin_caller *caller, const char *address, uint32_t node,
-                             Torc__Wire__AnnounceAddresses *message)
+                             const struct cluster_addresses *known, uint64_t map_version)
 {
-    Torc__Wire__Place place = ADMIN_PLACE(ANNOUNCE_ADDRESSES, announce_addresses, message);
     struct admin_wait wait = admin_wait_for(STORE_MS, PAUSE_MS);
-    for (;;) {
-        enum torc_status status =
-            admin_caller_place(caller, address, node, &place, ASK_TRIES * ASK_MS);
-        if (status != TORC_OK)
-            return status;
-        status = (enum torc_status)admin_caller_result(caller)->status;
-        if (status != TORC_BUSY || !admin_wait_next(&wait))
-            return status;
-    }
-}
-
-/* Adds the announcements that the node at the address knows. */
-static void collect(struct admin_caller *caller, const char *address,
-                    struct cluster_addresses *known)
-{
-    Torc__Wire__MapReply *reply;
-    if (admin_caller_ask_map(caller, address, ADMIN_WITHOUT_MAP, ASK_TRIES * ASK_MS, &reply) !=
-        TORC_OK)
-        return;
-    cluster_addresses_merge(known, reply->addresses, reply->n_addresses, NULL /* any node */);
-    torc__wire__map_reply__free_unpacked(reply, NULL);
-}
-
-static bool takes_part(const struct admin_status_node *node)
-{
-    return admin_node_is_up(node->reply);
+    enum torc_status status;
+    do {
+        const struct admin_change change = known != NULL
+                                               ? admin_change_known_addresses(known)
+                                               : admin_change_own_address(address, map_version);
+        status = admin_change_tell(caller, address, node, change, ASK_MS).status;
+    } while (status == TORC_BUSY && admin_wait_next(&wait));
+    return status;
 }
 
 /* Tells each node that answers all that any of them knows, since they may not reach each other. A node
@@ -56,22 +37,16 @@ static bool takes_part(const struct admin_status_node *node)
 static void spread(struct admin_caller *caller, const struct admin_status *status,
                    const struct cluster_map_node *moved)
 {
-    static struct cluster_addresses_message memory;
     struct cluster_addresses known = {.allocator = base_allocator_system()};
-    collect(caller, moved->address, &known);
-    for (size_t i = 0; i < status->count; i++) {
-        if (takes_part(&status->nodes[i]))
-            collect(caller, status->nodes[i].address, &known);
+    admin_origin_ask(caller, moved->address, ASK_MS, &known);
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (admin_report_is_up(at.report))
+            admin_origin_ask(caller, at.node->address, ASK_MS, &known);
     }
-    cluster_addresses_write(&known, &memory);
-    Torc__Wire__AnnounceAddresses message = TORC__WIRE__ANNOUNCE_ADDRESSES__INIT;
-    message.known = memory.pointers;
-    message.n_known = memory.count;
-    (void)tell(caller, moved->address, moved->id, &message);
-    for (size_t i = 0; i < status->count; i++) {
-        const struct admin_status_node *node = &status->nodes[i];
-        if (node->reply != NULL && node->reply->initialised && node->reply->node != moved->id)
-            (void)tell(caller, node->address, node->reply->node, &message);
+    (void)tell(caller, moved->address, moved->id, &known, 0);
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (at.report->initialised && at.report->node != moved->id)
+            (void)tell(caller, at.node->address, at.report->node, &known, 0);
     }
     cluster_addresses_fini(&known);
 }
@@ -79,10 +54,9 @@ static void spread(struct admin_caller *caller, const struct admin_status *statu
 static bool answers_at_its_address(const struct admin_status *status,
                                    const struct cluster_map_node *node)
 {
-    for (size_t i = 0; i < status->count; i++) {
-        const struct admin_status_node *asked = &status->nodes[i];
-        if (takes_part(asked) && asked->reply->node == node->id &&
-            strcmp(asked->address, node->address) == 0)
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (admin_report_is_up(at.report) && at.report->node == node->id &&
+            strcmp(at.node->address, node->address) == 0)
             return true;
     }
     return false;
@@ -111,7 +85,7 @@ static bool map_can_change(const struct admin_view *view)
 static bool is_in_map(struct admin_caller *caller, const struct cluster_map_node *node)
 {
     struct cluster_addresses known = {.allocator = base_allocator_system()};
-    collect(caller, node->address, &known);
+    admin_origin_ask(caller, node->address, ASK_MS, &known);
     const struct cluster_address *own = cluster_addresses_find(&known, node->id);
     bool in_map = own != NULL && own->in_map;
     cluster_addresses_fini(&known);
@@ -150,11 +124,7 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
  * This needs a majority of group 0. */
 static int change_map(struct admin_order *order, struct cluster_map_node *node)
 {
-    Torc__Wire__SetNodeAddress set = TORC__WIRE__SET_NODE_ADDRESS__INIT;
-    set.node = node->id;
-    set.address = node->address;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_NODE_ADDRESS, set_node_address, &set);
-    int code = admin_order_place(order, &place);
+    int code = admin_order_place(order, admin_change_node_address(node->id, node->address));
     return code != 0 ? code
                      : admin_order_finish(order, &(struct admin_goal){.joiner = node->id},
                                           "The map has the new address.");
@@ -163,11 +133,9 @@ static int change_map(struct admin_order *order, struct cluster_map_node *node)
 static int change_address(struct admin_order *order, struct cluster_map_node *node)
 {
     struct admin_caller *caller = admin_caller_new(&order->view.map.cluster);
-    Torc__Wire__AnnounceAddresses message = TORC__WIRE__ANNOUNCE_ADDRESSES__INIT;
-    message.own = node->address;
-    message.map_version = order->view.map.version;
     order->began_ms = admin_now_ms();
-    enum torc_status status = tell(caller, node->address, node->id, &message);
+    enum torc_status status =
+        tell(caller, node->address, node->id, NULL /* known */, order->view.map.version);
     int code = status == TORC_OK     ? follow(order, caller, node)
                : status == TORC_BUSY ? admin_fail("node %u cannot store its address: check its "
                                                   "disk, then run this command again",

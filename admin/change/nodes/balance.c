@@ -144,10 +144,9 @@ static int order_steps(struct admin_order *order, enum cluster_measure by,
     struct cluster_decision decision =
         cluster_figures_decision(&plan->figures, CLUSTER_MOVES_REPLICAS, CLUSTER_CAUSE_OPERATOR);
     decision.time_ms = admin_unix_ms();
-    Torc__Wire__Decision message = cluster_decision_message(&decision);
     uint64_t next_replica = order->view.map.next_replica;
     for (unsigned tries = 0; tries < ORDER_TRIES_MAX; tries++) {
-        int code = admin_order_planned_steps(order, goal, &message);
+        int code = admin_order_planned_steps(order, goal, &decision);
         if (code != ADMIN_ORDER_STALE)
             return code;
         if (by != CLUSTER_BY_VNODES && order->view.map.next_replica != next_replica)

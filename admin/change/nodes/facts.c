@@ -26,7 +26,7 @@ int admin_facts_read_by(const char *text, const struct cluster_map *map,
 static bool all_are_led(const struct admin_view *view)
 {
     for (uint32_t g = 1; g < view->map.group_count; g++) {
-        if (admin_view_leader(view, &view->map.groups[g]) == NULL)
+        if (!admin_view_is_led(view, view->map.groups[g].id))
             return false;
     }
     return true;

@@ -45,7 +45,7 @@ __attribute__((format(printf, 2, 3))) static bool block(struct admin_goal_rest *
 static bool lacks_leader(const struct admin_view *view, const struct cluster_map_group *group,
                          struct admin_goal_rest *rest)
 {
-    return admin_view_leader(view, group) == NULL &&
+    return !admin_view_is_led(view, group->id) &&
            block(rest,
                  "shard %u has no leader. `torc-admin status` shows which of its nodes must be "
                  "started; if their data is gone, see docs/run/repair.md#a-lost-majority",
@@ -56,8 +56,8 @@ static bool lacks_leader(const struct admin_view *view, const struct cluster_map
 static bool replica_blocks(const struct admin_view *view, uint32_t group,
                            const struct cluster_map_replica *replica, struct admin_goal_rest *rest)
 {
-    const Torc__Wire__StatusReply *node = admin_view_node(view, replica->node);
-    const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
+    const struct admin_node_report *node = admin_view_node(view, replica->node);
+    const struct admin_replica_report *status = admin_view_report_of(view, replica);
     uint32_t id = replica->node;
     if (node == NULL && admin_view_is_in_trouble(view, id))
         return block(rest, "shard %u needs node %u, which " ADMIN_VIEW_TROUBLE, group, id);
@@ -67,13 +67,13 @@ static bool replica_blocks(const struct admin_view *view, uint32_t group,
             "shard %u needs node %u, which does not answer. Start it; if it is gone for good, run "
             "`torc-admin replace %u --with MACHINE` or `torc-admin node remove %u --dead`",
             group, id, id, id);
-    if (status != NULL && status->lost)
+    if (status->lost)
         return block(rest,
                      "shard %u needs its replica on node %u, which is lost. `torc-admin replica "
                      "replace %u %u` rebuilds it",
                      group, id, group, id);
-    uint64_t missing = admin_status_counter(node, "rebuilds_missing_bytes");
-    if (!node->disk_full && missing > 0 && status != NULL && status->rebuild != NULL &&
+    uint64_t missing = node->rebuilds_missing_bytes;
+    if (!node->disk_full && missing > 0 && status->rebuild != NULL &&
         status->rebuild->from_node == 0)
         return block(rest,
                      "shard %u needs node %u, on whose disk %s of room are missing. Make room "
@@ -115,7 +115,7 @@ static bool lacks_node(const struct admin_view *view, const struct cluster_sprea
 static bool leader_is_cut_off(const struct admin_view *view, const struct cluster_map_group *group,
                               uint32_t node, struct admin_goal_rest *rest)
 {
-    uint32_t leader = admin_view_leader(view, group)->node;
+    uint32_t leader = admin_view_shard(view, group->id).leader_node;
     return admin_facts_is_link_down(view, leader, node) &&
            block(rest,
                  "shard %u needs node %u, which its leader on node %u cannot reach. Repair the "
@@ -136,7 +136,7 @@ static void find_blocker(const struct admin_view *view, const struct cluster_spr
     for (uint32_t i = 0; i < group->replica_count; i++)
         has_learner |= group->replicas[i].fate == CLUSTER_STAYS && !group->replicas[i].voter &&
                        !cluster_map_is_place(&view->map, &group->replicas[i]);
-    const char *waits = admin_view_replica(view, admin_view_leader(view, group))->change_obstacle;
+    const char *waits = admin_view_shard(view, group->id).leader->change_obstacle;
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct cluster_map_replica *replica = &group->replicas[i];
         bool is_needed = !replica->voter || (!has_learner && waits[0] != '\0');

@@ -48,7 +48,7 @@ int admin_guard_count(const struct cluster_map *map, uint32_t leaver)
 
 int admin_guard_majority(const struct admin_view *view)
 {
-    if (admin_view_leader(view, &view->map.groups[0]) != NULL ||
+    if (admin_view_is_led(view, CLUSTER_PLACEMENT_GROUP) ||
         cluster_repair_has_majority(&view->map, view->liveness, &view->map.groups[0]))
         return 0;
     return admin_fail("shard 0 has no majority, so no node can be replaced or removed, and nothing "

@@ -6,8 +6,6 @@
 #include "admin/cli/report.h"
 #include "admin/client/numbers.h"
 
-enum { TEXT_SIZE = 1024 };
-
 /* ---- Finding ---- */
 
 /* Whether a node has a map, although the view's map does not have the node. */
@@ -16,7 +14,7 @@ static bool has_unknown_member(const struct admin_discovery *discovery,
 {
     for (size_t i = 0; i < discovery->count; i++) {
         const struct admin_found *found = &discovery->found[i];
-        if (found->reply != NULL && found->reply->initialised &&
+        if (found->report != NULL && found->report->initialised &&
             admin_map_node_with(map, &found->node.storage) == NULL)
             return true;
     }
@@ -127,51 +125,42 @@ bool admin_joiner_is_outrun(const struct cluster_map *map, const struct cluster_
 /* The number comes before the change of the map. If the command ends in between, the next one finds the
  * node with an unused number, and keeps that. */
 static bool give_number(const struct cluster_map *map, const struct admin_found *found,
-                        char ret_text[TEXT_SIZE])
+                        struct admin_text *ret_text)
 {
     const struct cluster_map_node *node = &found->node;
-    if (found->reply->node == node->id ||
-        admin_numbers_give(&map->cluster, &node, 1, admin_now_ms() + ADMIN_BUSY_DISK_MS, ret_text,
-                           TEXT_SIZE))
+    if (found->report->node == node->id ||
+        admin_numbers_give(&map->cluster, &node, 1, admin_now_ms() + ADMIN_BUSY_DISK_MS,
+                           ret_text->text, ADMIN_TEXT_SIZE))
         return true;
-    if (found->reply->node != 0)
-        admin_append(ret_text, TEXT_SIZE,
-                     ". It cannot join as node %u, which is taken. It may also start on an empty "
-                     "directory after `torc-shard format --dir DIR --cluster %s --node %u`",
-                     found->reply->node, admin_id_text(map->cluster.bytes, WIRE_ID_SIZE).text,
-                     node->id);
+    if (found->report->node != 0)
+        admin_text_add(ret_text,
+                       ". It cannot join as node %u, which is taken. It may also start on an empty "
+                       "directory after `torc-shard format --dir DIR --cluster %s --node %u`",
+                       found->report->node, admin_id_text(map->cluster.bytes, WIRE_ID_SIZE).text,
+                       node->id);
     return false;
-}
-
-static bool add_to_map(struct admin_order *order, struct cluster_map_node *node, uint32_t replaces,
-                       char ret_text[TEXT_SIZE])
-{
-    Torc__Wire__Node message = TORC__WIRE__NODE__INIT;
-    Torc__Wire__AddNode add = TORC__WIRE__ADD_NODE__INIT;
-    message.id = node->id;
-    message.address = node->address;
-    message.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, node->storage.bytes};
-    message.host = node->host;
-    message.zone = node->zone;
-    add.node = &message;
-    add.replaces = replaces;
-    Torc__Wire__Place place = ADMIN_PLACE(ADD_NODE, add_node, &add);
-    return admin_order_try_place(order, &place, ret_text) == TORC_OK;
 }
 
 /* Returns ADMIN_ORDER_STALE if another command has outrun this one. */
 static int take_in(struct admin_order *order, struct admin_found *found, uint32_t replaces)
 {
-    char text[TEXT_SIZE];
+    struct admin_text text;
     const struct cluster_map *map = &order->view.map;
     if (admin_joiner_is_outrun(map, &found->node))
         return ADMIN_ORDER_STALE;
-    if (!give_number(map, found, text))
+    if (!give_number(map, found, &text)) {
         admin_view_refresh(&order->view);
-    else if (cluster_map_find_node(map, found->node.id) != NULL ||
-             add_to_map(order, &found->node, replaces, text))
-        return 0;
-    return admin_joiner_is_outrun(map, &found->node) ? ADMIN_ORDER_STALE : admin_fail("%s", text);
+    } else {
+        if (cluster_map_find_node(map, found->node.id) != NULL)
+            return 0;
+        const struct admin_outcome outcome =
+            admin_order_try_place(order, admin_change_add_node(&found->node, replaces));
+        if (outcome.status == TORC_OK)
+            return 0;
+        text = admin_text("%s", outcome.text);
+    }
+    return admin_joiner_is_outrun(map, &found->node) ? ADMIN_ORDER_STALE
+                                                     : admin_fail("%s", text.text);
 }
 
 int admin_joiners_take_in(struct admin_joiners *joiners, struct admin_order *order)

@@ -9,6 +9,7 @@
 #include "admin/change/nodes/commands.h"
 #include "admin/change/nodes/facts.h"
 #include "admin/change/nodes/leaders.h"
+#include "admin/client/changes.h"
 #include "ring/order/tolerance.h"
 
 enum { BALANCE_ROUNDS_MAX = 3 };
@@ -55,16 +56,8 @@ int admin_leader_transfer_main(int argc, char **argv)
         "Lets NODE lead SHARD, until the next election or `leader balance`.\n"
         "NODE is a number, an address or a host. Shard 0 keeps the cluster map.\n" LEADER_HELP,
         "  torc-admin leader transfer 3 db2\n", 2, 2};
-    static struct admin_view view;
-    struct admin_command_line line;
-    int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);
-    if (code >= 0)
-        return code;
-    code = admin_view_open(&view, &line.where);
-    if (code == 0)
-        code = transfer(&view, argv + 1, line.json);
-    admin_view_close(&view);
-    return code;
+    return admin_view_main(&usage, &(struct admin_view_command){admin_view_open, .run = transfer},
+                           argc, argv);
 }
 
 /* ---- leader balance ---- */
@@ -148,10 +141,8 @@ int admin_leader_balance_main(int argc, char **argv)
 /* Returns 0 once the view has a map that prefers the zone. */
 static int prefer(struct admin_view *view, char *zone, FILE *out)
 {
-    Torc__Wire__PreferZone change = TORC__WIRE__PREFER_ZONE__INIT;
-    change.zone = zone;
-    Torc__Wire__Place place = ADMIN_PLACE(PREFER_ZONE, prefer_zone, &change);
-    if (admin_place_or_fail(view->status.map, &place) != 0)
+    if (admin_outcome_check(admin_change_send(view->status.map, admin_change_prefer_zone(zone))) !=
+        0)
         return 1;
     if (zone[0] == '\0')
         fputs("No zone is preferred.\n", out);

@@ -2,6 +2,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
+#include "admin/client/changes.h"
 #include "admin/client/facts.h"
 #include "ring/cluster/balancing_codec.h"
 
@@ -18,24 +19,14 @@ static void add(struct transfers *transfers, uint32_t group, uint32_t node)
     transfers->nodes[transfers->count++] = node;
 }
 
-/* Returns the node that leads the group, or 0. */
-static uint32_t leader_of(const struct admin_view *view, uint32_t id)
-{
-    const struct cluster_map_group *group = cluster_map_find_group(&view->map, id);
-    const struct cluster_map_replica *leader =
-        group == NULL ? NULL : admin_view_leader(view, group);
-    return leader == NULL ? 0 : leader->node;
-}
-
 /* ---- Hand-overs ---- */
 
 static void tell(const struct admin_view *view, const struct cluster_map_node *node,
-                 Torc__Wire__TransferLeaders *transfer)
+                 struct admin_change change)
 {
-    Torc__Wire__Place place = ADMIN_PLACE(TRANSFER_LEADERS, transfer_leaders, transfer);
     struct admin_caller *caller = admin_caller_new(&view->map.cluster);
-    if (admin_caller_place(caller, node->address, node->id, &place, ADMIN_STATUS_TIMEOUT_MS) !=
-        TORC_OK)
+    if (!admin_change_tell(caller, node->address, node->id, change, ADMIN_STATUS_TIMEOUT_MS)
+             .has_answer)
         fprintf(stderr, "node %u does not answer\n", node->id);
     admin_caller_free(caller);
 }
@@ -50,32 +41,15 @@ static void ask(const struct admin_view *view, const struct cluster_map_node *no
         if (leaders[i] == node->id && plan->nodes[i] != node->id)
             add(&own, plan->groups[i], plan->nodes[i]);
     }
-    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
-    transfer.groups = own.groups;
-    transfer.nodes = own.nodes;
-    transfer.n_groups = transfer.n_nodes = own.count;
     if (own.count > 0)
-        tell(view, node, &transfer);
-}
-
-/* Keeps the node from handing the group on to balance the leaders. */
-static void pin(const struct admin_view *view, uint32_t group, uint32_t node)
-{
-    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
-    transfer.pins = &group;
-    transfer.n_pins = 1;
-    const struct cluster_map_node *found = cluster_map_find_node(&view->map, node);
-    if (found != NULL)
-        tell(view, found, &transfer);
+        tell(view, node, admin_change_transfer(own.groups, own.nodes, own.count));
 }
 
 static void unpin_all(const struct admin_view *view)
 {
-    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
-    transfer.unpins = true;
     for (uint32_t i = 0; i < view->map.node_count; i++) {
-        if (admin_view_node(view, view->map.nodes[i].id) != NULL)
-            tell(view, &view->map.nodes[i], &transfer);
+        if (view->reports[i] != NULL)
+            tell(view, &view->map.nodes[i], admin_change_unpin());
     }
 }
 
@@ -88,7 +62,7 @@ static int carry_out(struct admin_view *view, const struct transfers *plan)
     for (;;) {
         size_t open = plan->count;
         for (size_t i = 0; i < plan->count; i++) {
-            leaders[i] = leader_of(view, plan->groups[i]);
+            leaders[i] = admin_view_shard(view, plan->groups[i]).leader_node;
             open = leaders[i] == plan->nodes[i] ? open : i;
         }
         if (open == plan->count)
@@ -113,12 +87,14 @@ int admin_leaders_transfer(struct admin_view *view, uint32_t group, uint32_t nod
 {
     static struct transfers plan;
     plan.count = 0;
-    if (leader_of(view, group) != node)
+    if (admin_view_shard(view, group).leader_node != node)
         add(&plan, group, node);
     int code = carry_out(view, &plan);
     if (code != 0)
         return code;
-    pin(view, group, node);
+    const struct cluster_map_node *found = cluster_map_find_node(&view->map, node);
+    if (found != NULL)
+        tell(view, found, admin_change_pin(group));
     *ret_moved = plan.count > 0;
     return 0;
 }
@@ -154,7 +130,6 @@ static bool all_can_lead(const struct cluster_facts *facts)
 static int store_wanted(const struct admin_view *view, const struct cluster_leader_plan *plan)
 {
     static struct transfers wanted;
-    char text[ADMIN_PLACE_TEXT_SIZE];
     bool differs = false;
     wanted.count = 0;
     for (uint32_t g = 1; g < view->map.group_count; g++) {
@@ -169,21 +144,14 @@ static int store_wanted(const struct admin_view *view, const struct cluster_lead
     struct cluster_decision decision =
         cluster_figures_decision(&plan->figures, CLUSTER_MOVES_LEADERS, CLUSTER_CAUSE_OPERATOR);
     decision.time_ms = admin_unix_ms();
-    Torc__Wire__Decision message = cluster_decision_message(&decision);
-    Torc__Wire__WantedLeaders leaders = TORC__WIRE__WANTED_LEADERS__INIT;
-    Torc__Wire__SetLeaders change = TORC__WIRE__SET_LEADERS__INIT;
-    leaders.groups = wanted.groups;
-    leaders.nodes = wanted.nodes;
-    leaders.n_groups = leaders.n_nodes = wanted.count;
-    change.leaders = &leaders;
-    change.decision = plan->figures.count > 0 ? &message : NULL;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_LEADERS, set_leaders, &change);
-    enum torc_status status = admin_place(view->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text);
-    if (status == TORC_OK)
+    const struct admin_outcome outcome = admin_change_send(
+        view->status.map, admin_change_leaders(wanted.groups, wanted.nodes, wanted.count,
+                                               plan->figures.count > 0 ? &decision : NULL));
+    if (outcome.status == TORC_OK)
         return 0;
     return admin_fail("the map has not taken the wanted leaders, so the nodes may undo this "
                       "balance: %s",
-                      text);
+                      outcome.text);
 }
 
 /* A balance that leaves shards without a leader has not reached its goal. */
@@ -191,7 +159,7 @@ static int check_all_are_led(const struct admin_view *view)
 {
     uint32_t count = 0;
     for (uint32_t g = 1; g < view->map.group_count; g++)
-        count += admin_view_leader(view, &view->map.groups[g]) == NULL;
+        count += !admin_view_is_led(view, view->map.groups[g].id);
     if (count == 0)
         return 0;
     return admin_fail("%u %s no leader, so the command balanced only the other shards; "

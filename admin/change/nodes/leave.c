@@ -59,7 +59,8 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
         if (admin_guard_count(&order->view.map, node->id) != 0)
             return 1;
         describe(order, node, state);
-        if (!admin_agree("Continue?") || admin_order_node_state(order, node->id, state) != 0)
+        if (!admin_agree("Continue?") ||
+            admin_order_place(order, admin_change_node_state(node->id, state)) != 0)
             return 1;
     }
     return admin_order_finish(order, &goal, result);
@@ -80,7 +81,7 @@ static int drain(struct admin_order *order)
     if (admin_guard_stays(&order->view.map, node->id) != 0 ||
         admin_order_stops_dry("The node may get replicas again."))
         return 1;
-    int code = admin_order_node_state(order, node->id, CLUSTER_NODE_ACTIVE);
+    int code = admin_order_place(order, admin_change_node_state(node->id, CLUSTER_NODE_ACTIVE));
     return code != 0 ? code
                      : admin_order_finish(order, &(struct admin_goal){0},
                                           "The node may get replicas again. `torc-admin replica "

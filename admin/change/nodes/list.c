@@ -18,43 +18,52 @@ static void node_row(const struct admin_view *view, uint32_t at, struct node_loa
                      struct admin_table *table, json_t *rows)
 {
     const struct cluster_map_node *node = &view->map.nodes[at];
-    const Torc__Wire__StatusReply *reply = view->replies[at];
+    const struct admin_node_report *report = view->reports[at];
     const char *state = node->state == CLUSTER_NODE_ACTIVE    ? "active"
                         : node->lost                          ? "lost"
                         : node->state == CLUSTER_NODE_REMOVED ? "leaving"
                         : load.replicas > 0                   ? "draining"
                                                               : "drained";
-    const char *health = reply == NULL      ? "silent"
-                         : reply->disk_full ? "full"
-                         : reply->slow      ? "slow"
-                                            : "up";
+    const char *health = report == NULL      ? "silent"
+                         : report->disk_full ? "full"
+                         : report->slow      ? "slow"
+                                             : "up";
     if (rows != NULL) {
         ADMIN_JSON_APPEND(rows, "node", node->id, "address", node->address, "host", node->host,
                           "zone", node->zone, "state", state, "health", health, "replicas",
                           load.replicas, "leaders", load.leaders, "disk_free_bytes",
-                          reply == NULL ? json_null()
-                                        : json_integer((json_int_t)reply->disk_free_bytes));
+                          report == NULL ? json_null()
+                                         : json_integer((json_int_t)report->disk_free_bytes));
         return;
     }
     admin_table_row(table, "%u\t%s\t%s\t%s\t%s\t%s\t%u\t%u\t", node->id, node->address, node->host,
                     node->zone, state, health, load.replicas, load.leaders);
-    if (reply != NULL)
-        admin_table_add(table, "%s\t%u\t%u", admin_bytes(reply->disk_free_bytes).text,
-                        reply->disk_ms, reply->link_ms);
+    if (report != NULL)
+        admin_table_add(table, "%s\t%u\t%u", admin_bytes(report->disk_free_bytes).text,
+                        report->disk_ms, report->link_ms);
 }
 
-static void list_nodes(const struct admin_view *view, json_t *rows)
+static int print(struct admin_table *table, const char *field, json_t *rows)
 {
+    admin_table_print(table, stdout);
+    if (rows != NULL)
+        admin_json_print(ADMIN_JSON(field, rows));
+    return 0;
+}
+
+static int list_nodes(struct admin_view *view, char **, bool json)
+{
+    json_t *rows = json ? json_array() : NULL;
     const struct cluster_map *map = &view->map;
     struct node_load loads[CLUSTER_MAP_NODES_MAX] = {{0}};
     for (const struct cluster_map_group *group = map->groups;
          group < map->groups + map->group_count; group++) {
-        const struct cluster_map_replica *leader = admin_view_leader(view, group);
+        const uint32_t leader = admin_view_shard(view, group->id).leader_node;
         for (uint32_t i = 0; i < group->replica_count; i++) {
             struct node_load *load =
                 &loads[cluster_map_find_node(map, group->replicas[i].node) - map->nodes];
             load->replicas++;
-            load->leaders += leader == &group->replicas[i];
+            load->leaders += leader == group->replicas[i].node;
         }
     }
     struct admin_table table = admin_table(">node\taddress\t?host\t?zone\tstate\thealth\t>"
@@ -63,22 +72,22 @@ static void list_nodes(const struct admin_view *view, json_t *rows)
         node_row(view, at, loads[at], &table, rows);
     for (size_t i = 0; rows == NULL && i < view->status.count; i++) {
         const struct admin_status_node *node = &view->status.nodes[i];
-        if (node->reply != NULL && node->reply->node == 0)
+        if (node->report != NULL && node->report->node == 0)
             admin_table_row(&table, "-\t%s\tis new, and waits for `grow` or `replace`",
                             node->address);
     }
-    admin_table_print(&table, stdout);
+    return print(&table, "nodes", rows);
 }
 
 static const char *replica_state(const struct admin_view *view,
                                  const struct cluster_map_replica *replica)
 {
-    const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
+    const struct admin_replica_report *status = admin_view_report_of(view, replica);
     if (admin_view_node(view, replica->node) == NULL)
         return "silent";
-    if (status != NULL && status->lost)
+    if (status->lost)
         return "lost";
-    if (status == NULL || status->role == 0)
+    if (status->role == 0)
         return "starting";
     if (status->rebuild != NULL)
         return status->rebuild->from_node == 0 ? "queued" : "copying";
@@ -89,19 +98,16 @@ static void replica_row(const struct admin_view *view, const struct cluster_map_
                         const struct cluster_map_replica *replica, struct admin_table *table,
                         json_t *rows)
 {
-    const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
-    const char *role = admin_view_leader(view, group) == replica ? "leader"
-                       : replica->voter                          ? "voter"
-                                                                 : "learner";
+    const struct admin_replica_report *status = admin_view_report_of(view, replica);
+    const char *role = admin_view_shard(view, group->id).leader == status ? "leader"
+                       : replica->voter                                   ? "voter"
+                                                                          : "learner";
     const char *state = replica_state(view, replica);
-    const char *note = status == NULL               ? ""
-                       : status->trouble[0] != '\0' ? status->trouble
-                                                    : status->change_obstacle;
+    const char *note = status->trouble[0] != '\0' ? status->trouble : status->change_obstacle;
     /* The map has no swaps, and a swap begins only in a group that the map has changed. */
     if (note[0] == '\0' && cluster_repair_is_under_way(&view->map, group))
         note = admin_members_swap_note(&view->status, group->id, replica->id);
-    bool leaves = replica->fate != CLUSTER_STAYS,
-         copies = status != NULL && status->rebuild != NULL;
+    bool leaves = replica->fate != CLUSTER_STAYS, copies = status->rebuild != NULL;
     if (rows != NULL) {
         ADMIN_JSON_APPEND(rows, "group", group->id, "node", replica->node, "replica", replica->id,
                           "role", role, "state", state, "leaves", leaves, "copied_percent",
@@ -117,34 +123,16 @@ static void replica_row(const struct admin_view *view, const struct cluster_map_
     admin_table_add(table, "%s%s%s", leaves ? ", leaves" : "", note[0] == '\0' ? "" : ": ", note);
 }
 
-static void list_replicas(const struct admin_view *view, json_t *rows)
+static int list_replicas(struct admin_view *view, char **, bool json)
 {
+    json_t *rows = json ? json_array() : NULL;
     struct admin_table table = admin_table(">shard\t>node\t>replica\trole\tstate");
     table.has_messages = true;
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         for (uint32_t i = 0; i < view->map.groups[g].replica_count; i++)
             replica_row(view, &view->map.groups[g], &view->map.groups[g].replicas[i], &table, rows);
     }
-    admin_table_print(&table, stdout);
-}
-
-static int run(const struct admin_usage *usage, const char *field,
-               void (*list)(const struct admin_view *view, json_t *rows), int argc, char **argv)
-{
-    static struct admin_view view;
-    struct admin_command_line line;
-    int code = admin_command_line_read(usage, NULL /* json_help */, argc, argv, &line);
-    if (code >= 0)
-        return code;
-    code = admin_view_open(&view, &line.where);
-    if (code == 0) {
-        json_t *rows = line.json ? json_array() : NULL;
-        list(&view, rows);
-        if (line.json)
-            admin_json_print(ADMIN_JSON(field, rows));
-    }
-    admin_view_close(&view);
-    return code;
+    return print(&table, "replicas", rows);
 }
 
 #define LIST_EXIT_HELP                                                                             \
@@ -161,7 +149,8 @@ int admin_node_list_main(int argc, char **argv)
         "  state       active, draining, drained or leaving\n"
         "  health      up, slow, full or silent\n",
         "  torc-admin node list --nodes tcp://10.0.0.1:7380\n", 0, 0};
-    return run(&usage, "nodes", list_nodes, argc, argv);
+    return admin_view_main(&usage, &(struct admin_view_command){admin_view_open, .run = list_nodes},
+                           argc, argv);
 }
 
 int admin_replica_list_main(int argc, char **argv)
@@ -177,5 +166,6 @@ int admin_replica_list_main(int argc, char **argv)
         "  leaves  it gets a replacement\n"
         "  note    what is wrong with it, or what a leader's change of members waits for\n",
         "  torc-admin replica list --nodes tcp://10.0.0.1:7380\n", 0, 0};
-    return run(&usage, "replicas", list_replicas, argc, argv);
+    return admin_view_main(
+        &usage, &(struct admin_view_command){admin_view_open, .run = list_replicas}, argc, argv);
 }

@@ -17,7 +17,7 @@ bool admin_newcomer_may_replace(const struct cluster_order *leavers,
 /* Returns NULL if the node answers, and is of this cluster. */
 static const char *failure_of(const struct cluster_map *map, const struct admin_found *found)
 {
-    if (found->reply == NULL)
+    if (found->report == NULL)
         return found->failure;
     return memcmp(&found->cluster, &map->cluster, WIRE_ID_SIZE) != 0 ? "is of another cluster"
                                                                      : NULL;
@@ -26,9 +26,9 @@ static const char *failure_of(const struct cluster_map *map, const struct admin_
 /* Reports the failures after which the node itself may be well. */
 static int check_way(const struct admin_found *found)
 {
-    if (found->reply == NULL && found->failure_kind == ADMIN_FAILURE_NAME)
+    if (found->report == NULL && found->failure_kind == ADMIN_FAILURE_NAME)
         return admin_fail("the node at %s %s: " ADMIN_NAME_HELP, found->reached, found->failure);
-    if (found->reply == NULL && admin_failure_is_of_key(found->failure_kind))
+    if (found->report == NULL && admin_failure_is_of_key(found->failure_kind))
         return admin_fail("the node at %s %s. A node without a map admits only the cluster key",
                           found->reached, found->failure);
     return 0;
@@ -38,7 +38,7 @@ static int check_way(const struct admin_found *found)
 
 static int check_newcomer(const struct cluster_map *map, const struct admin_found *found)
 {
-    const Torc__Wire__StatusReply *reply = found->reply;
+    const struct admin_node_report *report = found->report;
     const char *failure = failure_of(map, found);
     const struct cluster_map_node *owner = admin_map_node_at(map, found->reached);
     struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
@@ -59,16 +59,16 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
         return admin_refuse_clone(known->address, found->reached, &known->storage);
     if (known != NULL)
         return 0;
-    if (reply->initialised)
+    if (report->initialised)
         return admin_fail("the node at %s has been part of a cluster. Stop it, and start it on an "
                           "empty directory after `torc-shard format --dir DIR --cluster %s`",
                           found->reached, cluster.text);
-    if (reply->trouble[0] != '\0')
-        return admin_fail("the node at %s: %s", found->reached, reply->trouble);
-    if (reply->level_max < map->feature_level)
+    if (report->trouble[0] != '\0')
+        return admin_fail("the node at %s: %s", found->reached, report->trouble);
+    if (report->level_max < map->feature_level)
         return admin_fail("the node at %s runs torc %s, which is too old for feature level %u; "
                           "install the version of the other nodes",
-                          found->reached, admin_status_version(reply).text, map->feature_level);
+                          found->reached, report->version, map->feature_level);
     return 0;
 }
 
@@ -85,13 +85,13 @@ static bool comes_along(const struct cluster_map *map, const struct cluster_orde
         return known->joined && known->state == CLUSTER_NODE_ACTIVE &&
                !cluster_map_has_replicas_on(map, known->id);
     if (admin_newcomer_may_replace(leavers, owner))
-        return !found->reply->initialised;
-    if (owner != NULL && !found->reply->initialised)
+        return !found->report->initialised;
+    if (owner != NULL && !found->report->initialised)
         admin_print(stderr,
                     "The new node at %s stays out: it has the address of node %u, and waits for "
                     "`torc-admin replace %u --with %s`.\n",
                     found->reached, owner->id, owner->id, found->reached);
-    return owner == NULL && !found->reply->initialised;
+    return owner == NULL && !found->report->initialised;
 }
 
 int admin_newcomers_check(const struct cluster_map *map, const struct cluster_order *leavers,
@@ -104,7 +104,7 @@ int admin_newcomers_check(const struct cluster_map *map, const struct cluster_or
         if (found->is_named || comes_along(map, leavers, found))
             memmove(&discovery->found[kept++], found, sizeof(*found));
         else
-            torc__wire__status_reply__free_unpacked(found->reply, NULL);
+            admin_report_free(found->report);
     }
     discovery->count = kept;
     for (size_t i = 0; i < kept && code == 0; i++)

@@ -72,61 +72,29 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
     return code;
 }
 
-enum torc_status admin_order_try_place(struct admin_order *order, Torc__Wire__Place *place,
-                                       char ret_text[ADMIN_PLACE_TEXT_SIZE])
+struct admin_outcome admin_order_try_place(struct admin_order *order, struct admin_change change)
 {
-
-    if (order->view.status.map == NULL) {
-        admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE, ADMIN_NO_MORE_ANSWERS);
-        return TORC_TIMEOUT;
-    }
-    place->id = 1;
     order->began_ms = admin_now_ms();
-    enum torc_status status =
-        admin_place(order->view.status.map, place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
-    if (status != TORC_TIMEOUT)
+    const struct admin_outcome outcome = admin_change_send(order->view.status.map, change);
+    if (outcome.status != TORC_TIMEOUT)
         admin_view_refresh(&order->view);
-    return status;
+    return outcome;
 }
 
-int admin_order_place(struct admin_order *order, Torc__Wire__Place *place)
+int admin_order_place(struct admin_order *order, struct admin_change change)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    return admin_order_try_place(order, place, text) == TORC_OK ? 0 : admin_fail("%s", text);
-}
-
-int admin_order_node_state(struct admin_order *order, uint32_t node, enum cluster_node_state state)
-{
-    Torc__Wire__SetNodeState set = TORC__WIRE__SET_NODE_STATE__INIT;
-    set.node = node;
-    set.state = state;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_NODE_STATE, set_node_state, &set);
-    return admin_order_place(order, &place);
+    return admin_outcome_check(admin_order_try_place(order, change));
 }
 
 /* With a `map_version` of 0, any map takes the steps. */
 static int send_steps(struct admin_order *order, const struct admin_goal *goal,
-                      uint64_t map_version, Torc__Wire__Decision *decision)
+                      uint64_t map_version, const struct cluster_decision *decision)
 {
-    static uint64_t replicas[CLUSTER_GROUPS_MAX];
-    static uint32_t nodes[CLUSTER_GROUPS_MAX];
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
-    for (size_t i = 0; i < goal->step_count; i++) {
-        replicas[i] = goal->steps[i].replica;
-        nodes[i] = goal->steps[i].node;
-    }
-    replace.replicas = replicas;
-    replace.nodes = nodes;
-    replace.n_replicas = replace.n_nodes = goal->step_count;
-    replace.map_version = map_version;
-    replace.decision = decision;
-    Torc__Wire__Place place = ADMIN_PLACE(REPLACE_REPLICAS, replace_replicas, &replace);
-    enum torc_status status =
-        goal->step_count == 0 ? TORC_OK : admin_order_try_place(order, &place, text);
-    if (status == TORC_STALE)
-        return ADMIN_ORDER_STALE;
-    return status == TORC_OK ? 0 : admin_fail("%s", text);
+    if (goal->step_count == 0)
+        return 0;
+    const struct admin_outcome outcome = admin_order_try_place(
+        order, admin_change_replicas(goal->steps, goal->step_count, map_version, decision));
+    return outcome.status == TORC_STALE ? ADMIN_ORDER_STALE : admin_outcome_check(outcome);
 }
 
 int admin_order_steps(struct admin_order *order, const struct admin_goal *goal)
@@ -135,7 +103,7 @@ int admin_order_steps(struct admin_order *order, const struct admin_goal *goal)
 }
 
 int admin_order_planned_steps(struct admin_order *order, const struct admin_goal *goal,
-                              Torc__Wire__Decision *decision)
+                              const struct cluster_decision *decision)
 {
     return send_steps(order, goal, order->view.map.version, decision);
 }
@@ -161,7 +129,7 @@ static void show(struct watch *watch, const struct admin_view *view,
 {
     struct admin_rebuilds rebuilds = {0};
     for (uint32_t i = 0; i < view->map.node_count; i++)
-        admin_rebuilds_add(&rebuilds, view->replies[i]);
+        admin_rebuilds_add(&rebuilds, view->reports[i]);
     /* A copy that begins again and again never gets further than before. */
     if (rest->groups != watch->groups || rebuilds.bytes > watch->bytes) {
         watch->groups = rest->groups;

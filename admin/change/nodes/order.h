@@ -8,6 +8,7 @@
 #define TORC_ADMIN_CHANGE_NODES_ORDER_H
 
 #include "admin/change/nodes/goal.h"
+#include "admin/client/changes.h"
 
 enum {
     ADMIN_EXIT_BLOCKED = 3,
@@ -62,19 +63,17 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
                               int (*run)(struct admin_order *order), int argc, char **argv);
 
 /* Asks the placement group for the change, and refreshes the view unless no leader has answered. Prints
- * nothing, and returns what admin_place returns. */
-enum torc_status admin_order_try_place(struct admin_order *order, Torc__Wire__Place *place,
-                                       char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+ * nothing, and returns what admin_change_send returns. */
+struct admin_outcome admin_order_try_place(struct admin_order *order, struct admin_change change);
 /* Does the same, and prints a refusal. */
-int admin_order_place(struct admin_order *order, Torc__Wire__Place *place);
-/* Does that for the state of a node. */
-int admin_order_node_state(struct admin_order *order, uint32_t node, enum cluster_node_state state);
+int admin_order_place(struct admin_order *order, struct admin_change change);
+
 /* Does that for the steps of the goal. */
 int admin_order_steps(struct admin_order *order, const struct admin_goal *goal);
 /* Orders the steps only if the cluster still has the view's map.
  * Otherwise prints nothing, refreshes the view, and returns ADMIN_ORDER_STALE. `decision` may be NULL. */
 int admin_order_planned_steps(struct admin_order *order, const struct admin_goal *goal,
-                              Torc__Wire__Decision *decision);
+                              const struct cluster_decision *decision);
 /* Shows the progress until the goal is reached, or until all that is left has been blocked for some time. */
 int admin_order_wait(struct admin_order *order, const struct admin_goal *goal);
 /* For a step without a question: in a dry run, prints the sentence `plan` and returns true. */

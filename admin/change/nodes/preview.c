@@ -26,13 +26,13 @@ static void change_nodes(const struct admin_view *view, const struct admin_previ
             cluster_map_add_node(map, &preview->joiners->found[i].node);
     }
     for (uint32_t at = 0; at < map->node_count; at++) {
-        const Torc__Wire__StatusReply *reply = admin_view_node(view, map->nodes[at].id);
+        const struct admin_node_report *report = admin_view_node(view, map->nodes[at].id);
         for (size_t i = 0; i < count; i++) {
             if (preview->joiners->found[i].node.id == map->nodes[at].id)
-                reply = preview->joiners->found[i].reply;
+                report = preview->joiners->found[i].report;
         }
-        later->replies[at] = reply;
-        later->liveness[at] = admin_view_liveness(reply);
+        later->reports[at] = report;
+        later->liveness[at] = admin_view_liveness(report);
         if (map->nodes[at].id == preview->emptied)
             map->nodes[at].state = CLUSTER_NODE_DRAINING;
     }

@@ -20,8 +20,7 @@ enum verdict {
 
 static bool takes_part(const struct admin_view *view, const struct cluster_map_replica *voter)
 {
-    const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, voter);
-    return admin_view_node(view, voter->node) != NULL && (status == NULL || !status->lost);
+    return admin_view_node(view, voter->node) != NULL && !admin_view_report_of(view, voter)->lost;
 }
 
 /* Unless the voter is intact, `ret_reason` has the end of a sentence that begins with "node N". */

@@ -38,8 +38,8 @@ static bool keeps_its_replicas(const struct admin_view *view, uint32_t node)
 {
     const struct cluster_map_replica *own =
         cluster_map_replica_on(cluster_map_find_group(&view->map, CLUSTER_PLACEMENT_GROUP), node);
-    const Torc__Wire__ReplicaStatus *status = own == NULL ? NULL : admin_view_replica(view, own);
-    return status != NULL && status->contradicted_by != 0 && status->leader == 0;
+    const struct admin_replica_report *status = admin_view_report_of(view, own);
+    return status->contradicted_by != 0 && status->leader == 0;
 }
 
 static int replace(struct admin_order *order)
@@ -61,10 +61,9 @@ static int replace(struct admin_order *order)
     struct admin_goal goal = {.joiner = to->id};
     const struct cluster_map_replica *old = cluster_map_replica_on(group, from->id);
     const struct cluster_map_replica *there = cluster_map_replica_on(group, to->id);
-    const Torc__Wire__ReplicaStatus *status = old == NULL ? NULL : admin_view_replica(view, old);
+    const struct admin_replica_report *status = admin_view_report_of(view, old);
     bool is_successor =
-        there != NULL &&
-        (old == NULL || (old == there && !old->voter && (status == NULL || !status->lost)));
+        there != NULL && (old == NULL || (old == there && !old->voter && !status->lost));
     admin_preview(
         view, (struct admin_preview){.step = {is_successor || old == NULL ? 0 : old->id, to->id}});
     if (is_successor) /* The command was given before. */
@@ -98,8 +97,8 @@ static int replace(struct admin_order *order)
     const struct cluster_replacement step = {old->id, to->id};
     goal.steps = &step;
     goal.step_count = 1;
-    bool drops_voter =
-        to == from && old->voter && old->fate == CLUSTER_STAYS && status != NULL && !status->lost;
+    bool drops_voter = to == from && old->voter && old->fate == CLUSTER_STAYS &&
+                       status != &admin_unreported && !status->lost;
     if (!admin_agree("Continue?") ||
         (drops_voter && admin_remaining_check(&order->view, group, from->id) != 0) ||
         admin_order_steps(order, &goal) != 0)

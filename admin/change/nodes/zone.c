@@ -23,26 +23,22 @@ static int set_zone(struct admin_order *order)
     if (node == NULL)
         return 2;
     /* The node would report its setting again at once. */
-    const Torc__Wire__StatusReply *reply = admin_view_node(view, node->id);
-    if (reply != NULL && reply->zone[0] != '\0' && strcmp(reply->zone, zone) != 0 &&
-        cluster_label_fits(reply->zone, CLUSTER_ZONE_SIZE))
+    const struct admin_node_report *report = admin_view_node(view, node->id);
+    if (report != NULL && report->zone[0] != '\0' && strcmp(report->zone, zone) != 0 &&
+        cluster_label_fits(report->zone, CLUSTER_ZONE_SIZE))
         return admin_fail("the setting zone of node %u puts it into zone %s. Change or remove that "
                           "setting, and restart the node",
-                          node->id, reply->zone);
+                          node->id, report->zone);
     admin_json_plan(ADMIN_JSON("node", node->id, "zone", admin_json_label(node->zone), "zone_then",
                                admin_json_label(zone)));
     admin_rule_warn_of_zone(&view->map, node, zone);
     if (admin_order_stops_dry("The cluster stores the node's zone. No replica moves.") ||
         !admin_agree("Change the zone?"))
         return 1;
-    Torc__Wire__LabelNode label = TORC__WIRE__LABEL_NODE__INIT;
-    label.node = node->id;
-    label.sets_zone = true;
-    label.zone = zone;
-    Torc__Wire__Place place = ADMIN_PLACE(LABEL_NODE, label_node, &label);
-    if (admin_order_place(order, &place) != 0)
+    const uint32_t id = node->id; /* The change renews the map. */
+    if (admin_order_place(order, admin_change_node_zone(id, zone)) != 0)
         return 1;
-    struct admin_text result = admin_text("Node %u %s%s. No replica has moved.", label.node,
+    struct admin_text result = admin_text("Node %u %s%s. No replica has moved.", id,
                                           order->flag ? "has no zone" : "is in zone ", zone);
     order->detach = false; /* There is nothing to wait for. */
     admin_order_report(order, result.text);

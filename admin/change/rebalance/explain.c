@@ -6,10 +6,10 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/figures_show.h"
-#include "admin/client/look.h"
 #include "admin/client/map.h"
 #include "admin/client/pacing.h"
 #include "admin/change/rebalance/move_list.h"
+#include "admin/client/view.h"
 #include "lib/base/log.h"
 #include "ring/token.h"
 
@@ -66,11 +66,11 @@ void admin_explain_print(const struct admin_explanation *explanation,
     base_log_quote(key, sizeof(key), (const char *)explanation->key.data, explanation->key.size);
     fprintf(out, "key     %s\nvnode   %u\nowner   shard %u", key, explanation->move->vnode,
             explanation->owner);
-    const struct admin_leader leader = admin_status_leader(status, explanation->owner);
-    if (leader.address == NULL)
+    const struct admin_shard owner = admin_status_shard(status, explanation->owner);
+    if (owner.leader_address == NULL)
         fprintf(out, ", which has no leader\n");
     else
-        fprintf(out, ", led by node %u at %s\n", leader.node, leader.address);
+        fprintf(out, ", led by node %u at %s\n", owner.leader_node, owner.leader_address);
     fprintf(out, "target  shard %u\n", explanation->target);
     admin_moves_explain_one(status, moves, explanation->move, &reasons);
     if (explanation->move->step == ADMIN_MOVE_NONE)
@@ -150,8 +150,7 @@ int admin_explain_main(int argc, char **argv)
         "  torc-admin explain bash\n"
         "  torc-admin explain user:1000 --json\n",
         1, 1};
-    static struct admin_target target;
-    static struct admin_status status;
+    static struct admin_view view;
     struct admin_moves moves;
     struct admin_command_line line;
     int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
@@ -160,21 +159,21 @@ int admin_explain_main(int argc, char **argv)
     struct base_bytes key = base_bytes_text(argv[1]);
     if (key.size == 0 || key.size > KEY_SIZE_MAX)
         return admin_refuse("the key has %zu bytes; it must have 1 to %d", key.size, KEY_SIZE_MAX);
-    code = admin_look(&line.where, &target, &status);
+    code = admin_view_open_to_read(&view, &line.where);
     if (code != 0)
         return code;
-    admin_moves_read(&status, &moves);
-    struct admin_explanation explanation = admin_explain(&status, &moves, key);
+    admin_moves_read(&view.status, &moves);
+    struct admin_explanation explanation = admin_explain(&view.status, &moves, key);
     struct admin_figures figures;
-    admin_figures_ask(&status, status.map, &figures);
+    admin_figures_ask(&view.status, view.status.map, &figures);
     if (line.json) {
-        code = explanation_print_json(&explanation, &status, &moves, &figures);
+        code = explanation_print_json(&explanation, &view.status, &moves, &figures);
     } else {
-        admin_explain_print(&explanation, &status, &moves, stdout);
+        admin_explain_print(&explanation, &view.status, &moves, stdout);
         figure_print(&figures, explanation.move->vnode);
     }
     admin_figures_free(&figures);
     admin_moves_free(&moves);
-    admin_status_free(&status);
+    admin_view_close(&view);
     return code;
 }

@@ -5,7 +5,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/size.h"
-#include "admin/change/rebalance/move_compare.h"
+#include "admin/client/vnode_rows.h"
 #include "lib/base/clock.h"
 #include "lib/base/key.h"
 
@@ -21,20 +21,18 @@ enum {
 struct move_load admin_measure_load(const struct admin_status *before,
                                     const struct admin_status *after, uint32_t shard)
 {
-    const struct admin_leader earlier = admin_status_leader(before, shard),
-                              later = admin_status_leader(after, shard);
-    const Torc__Wire__ReplicaStatus *first = earlier.replica, *last = later.replica;
+    const struct admin_shard earlier = admin_status_shard(before, shard),
+                             later = admin_status_shard(after, shard);
+    const struct admin_replica_report *first = earlier.leader, *last = later.leader;
     if (first == NULL || last == NULL || first->replica != last->replica)
         return (struct move_load){.has_clients = false};
-    const Torc__Wire__StatusReply *was = earlier.reply, *node = later.reply;
+    const struct admin_node_report *was = earlier.leader_report, *node = later.leader_report;
     /* The processors as they were before this command gave them work. */
     struct move_load load = {.processors = {was->processors, was->processors_busy_percent}};
     if (first->writing_ms < last->writing_ms && was->uptime_ms < node->uptime_ms)
         load.writing_percent = (uint32_t)((last->writing_ms - first->writing_ms) * 100 /
                                           (node->uptime_ms - was->uptime_ms));
-    load.has_clients =
-        load.writing_percent > 0 || admin_status_counter(node, "request_messages") >
-                                        admin_status_counter(was, "request_messages");
+    load.has_clients = load.writing_percent > 0 || node->request_messages > was->request_messages;
     return load;
 }
 
@@ -66,9 +64,7 @@ static void sizes_estimate(const struct admin_status *status, struct admin_plan 
 /* ---- The speed ---- */
 
 struct reading {
-    struct admin_caller *caller;
-    const char *address;
-    uint32_t shard;
+    struct admin_vnode_page start; /* It is empty, and lacks the vnode. */
     uint64_t until_us;
     uint64_t questions, keys, bytes;
 };
@@ -78,19 +74,17 @@ struct reading {
  * cost, so it must not count as reading. */
 static uint64_t trip_measure(const struct reading *reading)
 {
-    Torc__Wire__VnodeRowsRequest request = TORC__WIRE__VNODE_ROWS_REQUEST__INIT;
     uint64_t sorted_us[TRIPS];
     size_t count = 0;
-    request.group = reading->shard;
-    request.vnode = UINT32_MAX;
     for (; count < TRIPS && (count < 3 || base_clock_us(CLOCK_MONOTONIC) < reading->until_us);
          count++) {
         uint64_t from_us = base_clock_us(CLOCK_MONOTONIC);
-        Torc__Wire__StatusReply *reply =
-            admin_move_rows_ask(reading->caller, reading->address, &request);
-        if (reply == NULL)
+        struct admin_vnode_page page = reading->start;
+        page.vnode = UINT32_MAX;
+        (void)admin_vnode_page_next(&page);
+        admin_vnode_page_free(&page);
+        if (!page.has_answer)
             return 0;
-        torc__wire__status_reply__free_unpacked(reply, NULL);
         uint64_t us = base_clock_us(CLOCK_MONOTONIC) - from_us + 1;
         size_t at = count;
         for (; at > 0 && sorted_us[at - 1] > us; at--)
@@ -103,34 +97,25 @@ static uint64_t trip_measure(const struct reading *reading)
 /* Returns false if the time is over, or the leader does not tell its rows. */
 static bool vnode_read(struct reading *reading, uint32_t vnode, struct admin_plan_data data)
 {
-    Torc__Wire__VnodeRowsRequest request = TORC__WIRE__VNODE_ROWS_REQUEST__INIT;
-    Torc__Wire__StatusReply *page = NULL;
+    struct admin_vnode_page page = reading->start;
     uint64_t keys = 0, pages = 0;
-    bool more = true, told = true;
-    request.group = reading->shard;
-    request.vnode = vnode;
-    while (more && told && base_clock_us(CLOCK_MONOTONIC) < reading->until_us) {
-        Torc__Wire__StatusReply *next =
-            admin_move_rows_ask(reading->caller, reading->address, &request);
-        torc__wire__status_reply__free_unpacked(page, NULL);
-        page = next;
-        const Torc__Wire__VnodeRows *rows = page == NULL ? NULL : page->vnode_rows;
-        told = rows != NULL;
-        more = !told || rows->more;
+    page.vnode = vnode;
+    while (!page.is_last && base_clock_us(CLOCK_MONOTONIC) < reading->until_us) {
         reading->questions++;
-        for (size_t i = 0; told && i < rows->n_rows; i++) {
-            request.after = rows->rows[i]->key;
-            bool is_page = base_key_is_page(base_bytes_of(request.after.data, request.after.len));
+        if (admin_vnode_page_next(&page) != NULL)
+            break;
+        for (size_t i = 0; i < page.count; i++) {
+            bool is_page = base_key_is_page(page.rows[i].key);
             pages += is_page;
             keys += !is_page;
         }
     }
-    torc__wire__status_reply__free_unpacked(page, NULL);
+    admin_vnode_page_free(&page);
     /* Rows come without their sizes, so the bytes of a part of a vnode are an estimate. */
     uint64_t part = pages > 0 ? pages * PAGE_BYTES : keys * (data.bytes / (data.keys + 1));
     reading->keys += keys;
-    reading->bytes += more && part < data.bytes ? part : data.bytes;
-    return !more;
+    reading->bytes += !page.is_last && part < data.bytes ? part : data.bytes;
+    return page.is_last;
 }
 
 /* Reads the vnodes that have at least the mean size of those that the shard gives. Most bytes are in these. */
@@ -151,12 +136,11 @@ static void source_measure(const struct admin_status *status, struct admin_plan 
                            const struct admin_plan_shard *shard, uint64_t ms)
 {
     struct admin_plan_speed *speed = &plan->speed;
-    const struct admin_leader leader = admin_status_leader(status, shard->id);
-    if (leader.address == NULL)
+    const struct admin_shard source = admin_status_shard(status, shard->id);
+    if (source.leader_address == NULL)
         return;
-    struct reading reading = {.caller = admin_caller_new(&status->cluster),
-                              .address = leader.address,
-                              .shard = shard->id,
+    struct reading reading = {.start = {admin_caller_new(&status->cluster), source.leader_address,
+                                        shard->id, .vnode_bits = status->map->vnode_bits},
                               .until_us = base_clock_us(CLOCK_MONOTONIC) + ms * 1000};
     uint64_t trip_us = trip_measure(&reading), from_us = base_clock_us(CLOCK_MONOTONIC);
     reading.until_us = from_us + ms * 1000;
@@ -164,10 +148,10 @@ static void source_measure(const struct admin_status *status, struct admin_plan 
         given_read(&reading, plan, shard);
     uint64_t took_us = base_clock_us(CLOCK_MONOTONIC) - from_us,
              trips_us = reading.questions * trip_us;
-    admin_caller_free(reading.caller);
+    admin_caller_free(reading.start.caller);
     if (trip_us == 0)
         return;
-    const Torc__Wire__StatusReply *node = leader.reply;
+    const struct admin_node_report *node = source.leader_report;
     speed->read_keys += reading.keys;
     speed->read_bytes += reading.bytes;
     speed->read_us += took_us > trips_us ? took_us - trips_us : 0;

@@ -7,10 +7,10 @@
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
 #include "admin/cli/table.h"
-#include "admin/client/look.h"
 #include "admin/change/rebalance/pace.h"
 #include "admin/change/rebalance/past_moves.h"
 #include "admin/client/map.h"
+#include "admin/client/view.h"
 
 /* ---- Reasons ---- */
 
@@ -288,33 +288,32 @@ static const struct admin_usage usage = {
     "  torc-admin move list --json | jq .left\n",
     0, 0};
 
-int admin_move_list_main(int argc, char **argv)
+static int list(struct admin_view *view, char **, bool json)
 {
-    static struct admin_target target;
-    static struct admin_status status;
+    const struct admin_status *status = &view->status;
     static struct admin_reasons faults;
     static struct causes causes;
     struct admin_moves moves;
-    struct admin_command_line line;
-    int code = admin_command_line_read(&usage, "for programs, with those that only wait", argc,
-                                       argv, &line);
-    if (code >= 0)
-        return code;
-    code = admin_look(&line.where, &target, &status);
-    if (code != 0)
-        return code;
-    admin_moves_read(&status, &moves);
-    admin_moves_faults(&status, &moves, NULL /* only */, &faults);
-    causes_find(status.map, &moves, &causes);
-    if (line.json) {
-        list_print_json(&status, &moves, &faults, &causes);
+    admin_moves_read(status, &moves);
+    admin_moves_faults(status, &moves, NULL /* only */, &faults);
+    causes_find(status->map, &moves, &causes);
+    if (json) {
+        list_print_json(status, &moves, &faults, &causes);
     } else {
         admin_move_list_print(&moves, admin_unix_ms(), stdout);
         causes_print(&causes, stdout);
         faults_print(&faults, moves.left, stdout);
-        past_print(&status, stdout);
+        past_print(status, stdout);
     }
     admin_moves_free(&moves);
-    admin_status_free(&status);
     return 0;
+}
+
+int admin_move_list_main(int argc, char **argv)
+{
+    return admin_view_main(
+        &usage,
+        &(struct admin_view_command){admin_view_open_to_read, .run = list,
+                                     .json_help = "for programs, with those that only wait"},
+        argc, argv);
 }

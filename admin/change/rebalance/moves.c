@@ -29,7 +29,7 @@ const char *admin_move_step_text(const struct admin_move *move)
 
 /* ---- Reading ---- */
 
-static enum admin_move_step step_of(const Torc__Wire__MoveStatus *row)
+static enum admin_move_step step_of(const struct admin_move_report *row)
 {
     switch (row->state) {
     case STATE_SEALED:
@@ -45,7 +45,7 @@ static enum admin_move_step step_of(const Torc__Wire__MoveStatus *row)
 
 /* Both the source and the destination report a vnode. The source knows how much was sent, and
  * either of them may know an obstacle. The later step counts, because the other report is older. */
-static void row_take(struct admin_move *move, const Torc__Wire__MoveStatus *row, uint32_t group)
+static void row_take(struct admin_move *move, const struct admin_move_report *row, uint32_t group)
 {
     enum admin_move_step step = step_of(row);
     if (step > move->step) {
@@ -65,18 +65,13 @@ static void row_take(struct admin_move *move, const Torc__Wire__MoveStatus *row,
 
 static void rows_take(const struct admin_status *status, struct admin_moves *moves)
 {
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            if (replica->n_moves == 0 ||
-                admin_status_leader(status, replica->group).replica != replica)
-                continue;
-            for (size_t k = 0; k < replica->n_moves; k++) {
-                if (replica->moves[k]->vnode < moves->count)
-                    row_take(&moves->items[replica->moves[k]->vnode], replica->moves[k],
-                             replica->group);
-            }
+    for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
+        if (at.replica->move_count == 0 || !admin_status_is_leader(status, at.replica))
+            continue;
+        for (size_t i = 0; i < at.replica->move_count; i++) {
+            const struct admin_move_report *row = &at.replica->moves[i];
+            if (row->vnode < moves->count)
+                row_take(&moves->items[row->vnode], row, at.replica->group);
         }
     }
 }
@@ -205,7 +200,7 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
                         const struct admin_move *only, struct admin_reasons *reasons)
 {
     char shards[ADMIN_REASON_SIZE / 2] = "";
-    size_t size = 0, count = 0;
+    size_t count = 0;
     if (admin_moves_may_be_missing(status))
         reason_add(reasons,
                    "shard 0 (which keeps the cluster map) has no leader, so nobody takes note of "
@@ -216,12 +211,8 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
             continue;
         bool is_needed =
             only == NULL ? group_moves(moves, group) : only->from == group || only->to == group;
-        if (!is_needed)
-            continue;
-        if (size < sizeof(shards))
-            size += (size_t)snprintf(shards + size, sizeof(shards) - size, "%s%u",
-                                     count == 0 ? "" : ", ", group);
-        count++;
+        if (is_needed)
+            ADMIN_APPEND(shards, "%s%u", count++ == 0 ? "" : ", ", group);
     }
     if (count > 0)
         reason_add(reasons,
@@ -230,17 +221,15 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
 }
 
 /* Returns true if the node has a replica of a shard that is to get a vnode, or this vnode. */
-static bool node_gets(const Torc__Wire__StatusReply *node, const struct admin_moves *moves,
+static bool node_gets(const struct admin_node_report *node, const struct admin_moves *moves,
                       const struct admin_move *only)
 {
     for (uint32_t v = 0; v < moves->count; v++) {
         const struct admin_move *move = &moves->items[v];
         bool is_to_come = move->step == ADMIN_MOVE_WAITS || move->step == ADMIN_MOVE_COPIED;
-        for (size_t i = 0; is_to_come && (only == NULL || only == move) && i < node->n_replicas;
-             i++) {
-            if (node->replicas[i]->group == move->to)
-                return true;
-        }
+        if (is_to_come && (only == NULL || only == move) &&
+            admin_report_replica(node, move->to) != NULL)
+            return true;
     }
     return false;
 }
@@ -248,24 +237,24 @@ static bool node_gets(const Torc__Wire__StatusReply *node, const struct admin_mo
 static void disks_add(const struct admin_status *status, const struct admin_moves *moves,
                       const struct admin_move *only, struct admin_reasons *reasons)
 {
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        uint64_t missing = reply == NULL ? 0 : admin_status_counter(reply, "moves_missing_bytes");
-        if (reply == NULL || (!reply->disk_full && missing == 0) || !node_gets(reply, moves, only))
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        const struct admin_node_report *report = at.report;
+        const uint64_t missing = report->moves_missing_bytes;
+        if ((!report->disk_full && missing == 0) || !node_gets(report, moves, only))
             continue;
-        if (!reply->disk_full)
+        if (!report->disk_full)
             reason_add(
                 reasons,
                 "at least %s of room are missing on the disk of node %u, and shards with a replica "
                 "there take no more vnodes; make room on it",
-                admin_bytes(missing).text, reply->node);
+                admin_bytes(missing).text, report->node);
         else
             reason_add(
                 reasons,
                 "the disk of node %u is full (%s free, %s needed), and shards with a replica "
                 "there take no more vnodes; make room on it",
-                reply->node, admin_bytes(reply->disk_free_bytes).text,
-                admin_bytes(reply->disk_needed_bytes).text);
+                report->node, admin_bytes(report->disk_free_bytes).text,
+                admin_bytes(report->disk_needed_bytes).text);
     }
 }
 

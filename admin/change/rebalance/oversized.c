@@ -5,6 +5,7 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/text.h"
+#include "admin/client/hot.h"
 #include "admin/client/read.h"
 #include "lib/base/assert.h"
 #include "lib/base/key.h"
@@ -71,29 +72,6 @@ struct search {
     struct admin_weighed_key keys[PAGE_KEYS];
 };
 
-/* Takes the name of the vnode's busiest key, if one stands out. */
-static bool hot_name(const struct search *search, char ret_name[ADMIN_PLAN_NAME_SIZE])
-{
-    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    Torc__Wire__StatusReply *reply;
-    request.hot = true;
-    if (admin_caller_ask_status(search->caller, search->address, 0 /* node */, &request,
-                                ADMIN_STATUS_TIMEOUT_MS, NULL, &reply) != TORC_OK)
-        return false;
-    const Torc__Wire__HotKey *best = NULL;
-    for (size_t i = 0; reply->hot != NULL && i < reply->hot->n_keys; i++) {
-        const Torc__Wire__HotKey *key = reply->hot->keys[i];
-        if (key->vnode == search->vnode && key->name.len > 0 &&
-            (best == NULL || key->reads + key->writes > best->reads + best->writes))
-            best = key;
-    }
-    bool is_found = best != NULL;
-    if (is_found)
-        name_write(base_bytes_of(best->name.data, best->name.len), ret_name);
-    torc__wire__status_reply__free_unpacked(reply, NULL);
-    return is_found;
-}
-
 /* Lists the vnode's next keys, each with the weight 1. */
 static bool page_ask(struct search *search)
 {
@@ -153,8 +131,13 @@ static bool name_find(struct search *search, const struct admin_name_question *q
     bool by_load = question->by == CLUSTER_BY_LOAD;
     uint64_t weight_min = by_load ? (question->keys + 1) / 2 : question->bytes / VNODE_PARTS;
     unsigned bits = search->map->vnode_bits;
-    if (by_load && hot_name(search, ret_name))
+    const struct base_bytes hot =
+        by_load ? admin_hot_key(search->caller, search->address, search->vnode)
+                : base_bytes_of(NULL, 0);
+    if (hot.size > 0) {
+        name_write(hot, ret_name);
         return true;
+    }
     search->token = bits == 0 ? 0 : (uint64_t)search->vnode << (64 - bits);
     for (unsigned page = 0; page < question->pages_max; page++) {
         if (!page_ask(search) || (!by_load && !sizes_ask(search)))
@@ -170,7 +153,7 @@ bool admin_vnode_name(const struct admin_status *status, const struct admin_name
                       char ret_name[ADMIN_PLAN_NAME_SIZE])
 {
     static struct search search;
-    search = (struct search){.address = admin_status_leader(status, question->shard).address,
+    search = (struct search){.address = admin_status_shard(status, question->shard).leader_address,
                              .map = status->map,
                              .shard = question->shard,
                              .vnode = question->vnode};

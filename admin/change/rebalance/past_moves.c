@@ -23,31 +23,25 @@ static void outage_add(struct admin_past_moves *past, uint32_t ms, uint64_t vnod
     past->vnodes += vnodes;
 }
 
-/* Finds the replica in an earlier status of the same process, which has counted on since then.
- * Returns NULL if there is none. */
-static const Torc__Wire__ReplicaStatus *replica_before(const struct admin_status *before,
-                                                       const Torc__Wire__StatusReply *reply,
-                                                       const Torc__Wire__ReplicaStatus *replica)
+/* Finds the replica in an earlier status of the same process, which has counted on since then. */
+static const struct admin_replica_report *replica_before(const struct admin_status *before,
+                                                         const struct admin_visit *now)
 {
-    for (size_t i = 0; before != NULL && i < before->count; i++) {
-        const Torc__Wire__StatusReply *earlier = before->nodes[i].reply;
-        if (earlier == NULL || earlier->node != reply->node ||
-            earlier->incarnation != reply->incarnation)
-            continue;
-        for (size_t j = 0; j < earlier->n_replicas; j++) {
-            if (earlier->replicas[j]->group == replica->group &&
-                earlier->replicas[j]->replica == replica->replica)
-                return earlier->replicas[j];
-        }
+    for (struct admin_visit at = {0}; before != NULL && admin_status_visit_replica(before, &at);) {
+        if (at.report->node == now->report->node &&
+            at.report->incarnation == now->report->incarnation &&
+            at.replica->group == now->replica->group &&
+            at.replica->replica == now->replica->replica)
+            return at.replica;
     }
-    return NULL;
+    return &admin_unreported;
 }
 
-static uint64_t vnodes_before(const Torc__Wire__ReplicaStatus *before, uint32_t ms)
+static uint64_t vnodes_before(const struct admin_replica_report *before, uint32_t ms)
 {
-    for (size_t i = 0; i < before->n_outages; i++) {
-        if (before->outages[i]->ms == ms)
-            return before->outages[i]->vnodes;
+    for (size_t i = 0; i < before->outage_count; i++) {
+        if (before->outages[i].ms == ms)
+            return before->outages[i].vnodes;
     }
     return 0;
 }
@@ -57,18 +51,15 @@ static uint64_t rise(uint64_t before, uint64_t now)
     return now > before ? now - before : 0;
 }
 
-static void replica_take(struct admin_past_moves *past, const Torc__Wire__ReplicaStatus *replica,
-                         const Torc__Wire__ReplicaStatus *before)
+static void replica_take(struct admin_past_moves *past, const struct admin_replica_report *replica,
+                         const struct admin_replica_report *before)
 {
-    static const Torc__Wire__ReplicaStatus nothing = TORC__WIRE__REPLICA_STATUS__INIT;
-    if (before == NULL)
-        before = &nothing;
     past->uncompared += rise(before->uncompared, replica->uncompared);
     past->counted_vnodes += rise(before->moved_vnodes, replica->moved_vnodes);
     past->keys += rise(before->moved_keys, replica->moved_keys);
     past->bytes += rise(before->moved_bytes, replica->moved_bytes);
-    for (size_t i = 0; i < replica->n_outages; i++) {
-        const Torc__Wire__Outage *outage = replica->outages[i];
+    for (size_t i = 0; i < replica->outage_count; i++) {
+        const struct admin_outage *outage = &replica->outages[i];
         uint64_t vnodes = vnodes_before(before, outage->ms);
         if (outage->vnodes > vnodes)
             outage_add(past, outage->ms, outage->vnodes - vnodes);
@@ -79,13 +70,9 @@ void admin_past_moves_read(const struct admin_status *status, const struct admin
                            uint32_t shard, struct admin_past_moves *ret_past)
 {
     *ret_past = (struct admin_past_moves){.vnodes = 0};
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            if (shard == 0 || replica->group == shard)
-                replica_take(ret_past, replica, replica_before(before, reply, replica));
-        }
+    for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
+        if (shard == 0 || at.replica->group == shard)
+            replica_take(ret_past, at.replica, replica_before(before, &at));
     }
 }
 

@@ -14,11 +14,6 @@
 
 enum { ADMIN_OUTAGES_MAX = 256 };
 
-struct admin_outage {
-    uint32_t ms;     /* The longest time that counts here. */
-    uint64_t vnodes; /* How many vnodes had no owner for so long. */
-};
-
 struct admin_past_moves {
     struct admin_outage outages[ADMIN_OUTAGES_MAX]; /* The shortest time first. */
     size_t outage_count;

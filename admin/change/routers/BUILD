@@ -16,6 +16,5 @@ cc_library(
         "//lib/base",
         "//lib/base:jansson",
         "//lib/wire:envelope",
-        "//lib/wire:proto",
     ],
 )

@@ -47,8 +47,8 @@ static int plan_make(const struct admin_routers *routers, const char *name, stru
 static bool keeps_list(const struct admin_status *status, const struct admin_status_node *node)
 {
     const struct cluster_map_group *group = admin_map_group(status->map, 0);
-    if (node->reply != NULL)
-        return node->reply->routers != NULL;
+    if (node->report != NULL)
+        return node->report->routers != NULL;
     return group != NULL && cluster_map_replica_on(group, node->id) != NULL;
 }
 
@@ -56,17 +56,17 @@ static bool keeps_list(const struct admin_status *status, const struct admin_sta
 static int nodes_tell(const struct admin_status *status, struct plan *plan)
 {
     struct admin_caller *caller = admin_caller_new(&status->cluster);
-    Torc__Wire__ForgetRouters forget = TORC__WIRE__FORGET_ROUTERS__INIT;
-    forget.instances = plan->instances;
-    forget.n_instances = plan->count;
-    forget.expects_none = plan->expects_none;
     int code = 0;
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
         if (!keeps_list(status, node))
             continue;
         const char *failure =
-            node->reply == NULL ? node->reason : admin_routers_tell(caller, node, &forget);
+            node->report == NULL
+                ? node->reason
+                : admin_routers_tell(caller, node,
+                                     admin_change_forget_routers(plan->instances, plan->count,
+                                                                 plan->expects_none));
         if (failure != NULL)
             code = admin_fail("node %u %s, so it may still remember the routers: run the command "
                               "again when that is fixed",

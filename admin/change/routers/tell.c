@@ -1,16 +1,13 @@
 #include "admin/change/routers/tell.h"
 
-#include "admin/client/call.h"
-
 enum { FORGET_TIMEOUT_MS = 5000 };
 
 const char *admin_routers_tell(struct admin_caller *caller, const struct admin_status_node *node,
-                               Torc__Wire__ForgetRouters *forget)
+                               struct admin_change forget)
 {
-    Torc__Wire__Place place = ADMIN_PLACE(FORGET_ROUTERS, forget_routers, forget);
-    enum torc_status status =
-        admin_caller_place(caller, node->address, node->reply->node, &place, FORGET_TIMEOUT_MS);
-    if (status != TORC_OK)
-        return admin_caller_failure(caller, status);
-    return admin_caller_result(caller)->status == TORC_OK ? NULL : "refuses the request";
+    const struct admin_outcome outcome =
+        admin_change_tell(caller, node->address, node->report->node, forget, FORGET_TIMEOUT_MS);
+    if (!outcome.has_answer)
+        return admin_caller_failure(caller, outcome.status);
+    return outcome.status == TORC_OK ? NULL : "refuses the request";
 }

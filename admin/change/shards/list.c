@@ -6,9 +6,9 @@
 #include "admin/cli/protocols.h"
 #include "admin/cli/text.h"
 #include "admin/cli/table.h"
-#include "admin/client/look.h"
 #include "admin/client/size.h"
 #include "admin/client/usage.h"
+#include "admin/client/view.h"
 
 /* Takes the leaders' counts. Only without them a sample has to do: hash tags and large
  * collections can make that far off. */
@@ -16,7 +16,7 @@ static struct admin_size size_of(const struct admin_status *status,
                                  const struct admin_ring_usage *used, uint32_t shard)
 {
     const struct cluster_map *map = status->map;
-    bool is_counted = admin_status_leader(status, shard).node != 0;
+    bool is_counted = admin_status_shard(status, shard).leader_node != 0;
     for (uint32_t v = 0; v < used->vnode_count; v++)
         is_counted &= map->owners[v] != shard || used->vnodes[v].knows_bytes;
     if (!is_counted)
@@ -30,7 +30,7 @@ static void shard_row(const struct admin_status *status, const struct admin_ring
 {
     struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(status->map, group->id);
     struct admin_size size = size_of(status, used, group->id);
-    uint32_t leader = admin_status_leader(status, group->id).node;
+    uint32_t leader = admin_status_shard(status, group->id).leader_node;
     admin_table_row(table, "%u\t%u\t%u\t%s\t%s\t%s\t%s\t", group->id, vnodes.owned, vnodes.wanted,
                     size.known ? admin_count(size.keys).text : "?",
                     size.known ? admin_bytes(size.bytes).text : "?",
@@ -48,7 +48,7 @@ static json_t *shard_json(const struct admin_status *status, const struct admin_
 {
     struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(status->map, group->id);
     struct admin_size size = size_of(status, used, group->id);
-    uint32_t leader = admin_status_leader(status, group->id).node;
+    uint32_t leader = admin_status_shard(status, group->id).leader_node;
     json_t *replicas = json_array();
     for (size_t i = 0; i < group->replica_count; i++)
         ADMIN_JSON_APPEND(replicas, "replica", group->replicas[i].id, "node",
@@ -84,10 +84,21 @@ static void list_print_json(const struct admin_status *status, const struct admi
     admin_json_write(json, JSON_INDENT(2), stdout);
 }
 
+static int list(struct admin_view *view, char **, bool json)
+{
+    const struct admin_status *status = &view->status;
+    struct admin_ring_usage used;
+    admin_usage_ask(status, &used);
+    if (json)
+        list_print_json(status, &used);
+    else
+        list_print(status, &used);
+    admin_usage_free(&used);
+    return admin_status_leaderless(status) != NULL;
+}
+
 int admin_shard_list_main(int argc, char **argv)
 {
-    static struct admin_target target;
-    static struct admin_status status;
     static const struct admin_usage usage = {
         "torc-admin shard list [--nodes ADDRESSES | --dir DIR] [--json]",
         "Shows the shards: how many vnodes each owns, and how many it should own by the cluster\n"
@@ -113,21 +124,6 @@ int admin_shard_list_main(int argc, char **argv)
         "  torc-admin shard list\n"
         "  torc-admin shard list --json | jq '.shards[] | select(.vnodes == 0)'\n",
         0, 0};
-    struct admin_command_line line;
-    int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);
-    if (code >= 0)
-        return code;
-    code = admin_look(&line.where, &target, &status);
-    if (code != 0)
-        return code;
-    struct admin_ring_usage used;
-    admin_usage_ask(&status, &used);
-    if (line.json)
-        list_print_json(&status, &used);
-    else
-        list_print(&status, &used);
-    admin_usage_free(&used);
-    code = admin_status_leaderless(&status) != NULL;
-    admin_status_free(&status);
-    return code;
+    return admin_view_main(
+        &usage, &(struct admin_view_command){admin_view_open_to_read, .run = list}, argc, argv);
 }

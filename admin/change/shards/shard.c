@@ -15,13 +15,9 @@ struct admin_shard_vnodes admin_shard_vnodes_of(const struct cluster_map *map, u
 static bool replica_runs(const struct admin_status *status,
                          const struct cluster_map_replica *replica)
 {
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *found = reply->replicas[j];
-            if (found->replica == replica->id)
-                return found->role != 0 && (found->serving || found->trouble[0] == '\0');
-        }
+    for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
+        if (at.replica->replica == replica->id)
+            return at.replica->role != 0 && (at.replica->serving || at.replica->trouble[0] == '\0');
     }
     return false;
 }

@@ -14,10 +14,14 @@ void admin_admission_init(struct admin_admission *plan, const struct access_reco
     *plan = (struct admin_admission){.change = TORC__WIRE__CHANGE_ACCESS__INIT,
                                      .record = record,
                                      .rules = base_builder_empty(base_allocator_system())};
+    plan->edit =
+        (struct admin_access_edit){record->version, plan->keys, .set_users = &plan->password_user};
+    /* PREVIOUS { */
     plan->change.version = record->version;
     plan->change.add_keys = plan->key_list;
     plan->change.set_users = &plan->user_list;
     plan->user_list = &plan->user;
+    /* } PREVIOUS */
 }
 
 void admin_admission_fini(struct admin_admission *plan)
@@ -30,7 +34,7 @@ const char *admin_admission_add_key(struct admin_admission *plan, const struct n
 {
     if (access_record_find_key(plan->record, key->bytes) != NULL)
         return NULL;
-    size_t at = plan->change.n_add_keys++;
+    size_t at = plan->edit.add_count++;
     TORC_ASSERT(at < ADMIN_ADMISSION_KEYS_MAX);
     struct access_key *added = &plan->keys[at];
     added->role = role;
@@ -38,8 +42,11 @@ const char *admin_admission_add_key(struct admin_admission *plan, const struct n
     ADMIN_STORE(added->name, "%s", access_role_name(role));
     for (unsigned i = 2; access_record_find_key_name(plan->record, added->name) != NULL; i++)
         ADMIN_STORE(added->name, "%s-%u", access_role_name(role), i);
+    /* PREVIOUS { */
+    plan->change.n_add_keys++;
     plan->key_messages[at] = access_key_message(added);
     plan->key_list[at] = &plan->key_messages[at];
+    /* } PREVIOUS */
     return added->name;
 }
 
@@ -67,8 +74,10 @@ int admin_admission_set_password(struct admin_admission *plan, const char *passw
     if (!acl_rules_apply(&change, &plan->rules))
         return admin_fail("the user default cannot get a password: %.*s", (int)plan->rules.size,
                           plan->rules.data);
-    plan->user = access_user_message(&(struct access_user){name, base_builder_bytes(&plan->rules)});
-    plan->change.n_set_users = 1;
+    plan->password_user = (struct access_user){name, base_builder_bytes(&plan->rules)};
+    plan->edit.set_count = 1;
+    plan->user = access_user_message(&plan->password_user); /* PREVIOUS */
+    plan->change.n_set_users = 1;                           /* PREVIOUS */
     return 0;
 }
 

@@ -4,13 +4,11 @@
 #include "admin/client/map.h"
 #include "admin/configure/access/commands.h"
 #include "admin/configure/access/harm.h"
-#include "admin/configure/access/record.h"
+#include "admin/client/access.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
-#include "lib/access/change.h"
-#include "lib/access/codec.h"
 #include "lib/net/key.h"
 
 static_assert((int)NET_KEY_SIZE == (int)ACCESS_KEY_SIZE, "the record has keys of CURVE");
@@ -143,12 +141,8 @@ static int add_show(struct job *job, const char *new_file)
     FILE *out = admin_out();
     if (new_file != NULL)
         memcpy(job->key.key, net_key_pair_new().public_half.bytes, ACCESS_KEY_SIZE);
-    Torc__Wire__AccessKey message = access_key_message(&job->key), *list = &message;
-    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
-    change.version = job->record.version;
-    change.add_keys = &list;
-    change.n_add_keys = 1;
-    if (access_change_apply(&job->record, &change, &refusal) != TORC_OK)
+    const struct admin_access_edit edit = {job->record.version, &job->key, .add_count = 1};
+    if (admin_change_access_copy(&job->record, &edit, &refusal) != TORC_OK)
         return admin_fail("%s", refusal);
     if (new_file != NULL)
         fprintf(out, "A new key goes into %s.\n", new_file);
@@ -187,7 +181,6 @@ int admin_access_add_main(int argc, char **argv)
         "\n" RESULT_FIELDS,
         "  torc-admin access add reports --role reader --file reports.key\n", 1, 1};
     bool needs_file = false;
-    char text[ADMIN_PLACE_TEXT_SIZE];
     int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0 || (code = add_line_check(&line, argv[1], &job, &needs_file)) != 0)
         return code;
@@ -201,8 +194,9 @@ int admin_access_add_main(int argc, char **argv)
         code = add_show(&job, needs_file ? line.file : NULL);
     if (code == 0 && needs_file)
         code = make_file(&job, line.file);
-    if (code == 0 && admin_access_add_key(job.map, &job.key, text, &job.version) != TORC_OK)
-        code = admin_fail("%s", text);
+    const struct admin_access_edit edit = {.add_keys = &job.key, .add_count = 1};
+    if (code == 0)
+        code = admin_outcome_check(admin_access_send(job.map, edit, &job.version));
     if (code == 0)
         (void)report(&job, "added", "Such a node admits the key once it hears from its peers.");
     job_close(&job);
@@ -231,7 +225,6 @@ static bool is_agreed(const struct job *job)
 /* An unknown name is an error: after a mistyped name, the operator must not believe that the key is gone. */
 static int revoke_key(struct job *job, const char *name)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE], *names = job->key.name;
     const struct access_key *key = access_record_find_key_name(&job->record, name);
     if (key == NULL)
         return admin_fail("no key has the name '%s'. `torc-admin access list` shows the keys, and "
@@ -240,11 +233,9 @@ static int revoke_key(struct job *job, const char *name)
     job->key = *key;
     if (!is_agreed(job))
         return 1;
-    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
-    change.revoke_keys = &names;
-    change.n_revoke_keys = 1;
-    if (admin_access_change(job->map, &change, text, &job->version) != TORC_OK)
-        return admin_fail("%s", text);
+    const struct admin_access_edit edit = {.revoke_names = &name, .revoke_count = 1};
+    if (admin_outcome_check(admin_access_send(job->map, edit, &job->version)) != 0)
+        return 1;
     return report(job, "revoked", "Such a node may admit the key until it hears from its peers.")
                ? 0
                : ADMIN_ACCESS_UNCONFIRMED;

@@ -6,7 +6,7 @@
 #include "admin/cli/wait.h"
 #include "admin/client/map.h"
 #include "admin/configure/access/commands.h"
-#include "admin/configure/access/record.h"
+#include "admin/client/access.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
@@ -21,14 +21,9 @@ struct listing {
 };
 
 /* Empty: the caller has named no key. */
-static struct admin_text caller_key(const Torc__Wire__KeylessCaller *caller)
+static struct admin_text caller_key(const struct admin_keyless *caller)
 {
-    return caller->key.len == NET_KEY_SIZE ? admin_key_text(caller->key.data) : admin_text("");
-}
-
-static size_t caller_count(const struct admin_access_node *node)
-{
-    return node->reply == NULL ? 0 : node->reply->n_keyless;
+    return caller->key != NULL ? admin_key_text(caller->key) : admin_text("");
 }
 
 /* ---- For people ---- */
@@ -36,15 +31,15 @@ static size_t caller_count(const struct admin_access_node *node)
 static void print_node(const struct admin_access_node *node, uint64_t version)
 {
     printf("node %u at %s", node->id, node->address);
-    if (node->reply != NULL)
-        printf(" %s, and", node->reply->checks_keys ? "checks keys"
-                           : node->reply->has_key   ? "has the cluster key but admits everybody"
-                                                    : "has no key and admits everybody");
+    if (node->answers)
+        printf(" %s, and", node->checks_keys ? "checks keys"
+                           : node->has_key   ? "has the cluster key but admits everybody"
+                                             : "has no key and admits everybody");
     printf(" %s\n", admin_access_has_confirmed(node, version)
                         ? "has confirmed this list"
                         : admin_access_obstacle(node, version));
-    for (size_t i = 0; i < caller_count(node); i++) {
-        const Torc__Wire__KeylessCaller *caller = node->reply->keyless[i];
+    for (size_t i = 0; i < node->keyless_count; i++) {
+        const struct admin_keyless *caller = &node->keyless[i];
         const struct admin_text key = caller_key(caller);
         printf("  a caller from %s has %s%s (last heard %s ago)\n",
                caller->address[0] == '\0' ? "an unknown address" : caller->address,
@@ -74,12 +69,10 @@ static void print_listing(const struct listing *listing)
 
 static json_t *node_json(const struct admin_access_node *node, uint64_t version)
 {
-    const Torc__Wire__AccessReply *reply = node->reply;
-    return ADMIN_JSON("node", node->id, "address", node->address, "answers",
-                      json_boolean(reply != NULL), "confirmed",
-                      admin_access_has_confirmed(node, version), "has_key",
-                      reply == NULL ? json_null() : json_boolean(reply->has_key), "checks_keys",
-                      reply == NULL ? json_null() : json_boolean(reply->checks_keys));
+    return ADMIN_JSON("node", node->id, "address", node->address, "answers", node->answers,
+                      "confirmed", admin_access_has_confirmed(node, version), "has_key",
+                      node->answers ? json_boolean(node->has_key) : json_null(), "checks_keys",
+                      node->answers ? json_boolean(node->checks_keys) : json_null());
 }
 
 static json_t *listing_json(const struct listing *listing)
@@ -93,8 +86,8 @@ static json_t *listing_json(const struct listing *listing)
     for (size_t n = 0; n < listing->survey.count; n++) {
         const struct admin_access_node *node = &listing->survey.nodes[n];
         json_array_append_new(nodes, node_json(node, listing->record.version));
-        for (size_t i = 0; i < caller_count(node); i++) {
-            const Torc__Wire__KeylessCaller *caller = node->reply->keyless[i];
+        for (size_t i = 0; i < node->keyless_count; i++) {
+            const struct admin_keyless *caller = &node->keyless[i];
             ADMIN_JSON_APPEND(callers, "node", node->id, "address",
                               admin_json_escaped(base_bytes_text(caller->address)), "public_key",
                               admin_json_label(caller_key(caller).text), "silent_ms",
@@ -118,7 +111,7 @@ static void survey_callers(const struct cluster_map *map, struct admin_access_su
     size_t count = 0;
     admin_access_survey(map, true, survey);
     for (size_t i = 0; i < survey->count; i++)
-        count += caller_count(&survey->nodes[i]);
+        count += survey->nodes[i].keyless_count;
     if (count == 0)
         return;
     admin_access_survey_fini(survey);

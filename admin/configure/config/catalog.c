@@ -54,6 +54,12 @@ const char *admin_config_applies(enum cluster_program program, const char *name)
     return item == NULL ? "unknown" : base_settings_storage_name(item->storage);
 }
 
+bool admin_config_is_storable(enum cluster_program program, const char *name)
+{
+    const struct base_settings_item *item = admin_config_item(program, name);
+    return item != NULL && item->storage != BASE_SETTINGS_LOCAL;
+}
+
 int admin_config_refuse_name(unsigned programs, const char *name)
 {
     struct base_nearest nearest = {.word = name};

@@ -25,6 +25,8 @@ struct base_settings *admin_config_table(enum cluster_program program);
 const struct base_settings_item *admin_config_item(enum cluster_program program, const char *name);
 /* "at once", "at restart", "no", or "unknown" for a setting of another version. */
 const char *admin_config_applies(enum cluster_program program, const char *name);
+/* Whether this version knows the setting, and the cluster may store it. */
+bool admin_config_is_storable(enum cluster_program program, const char *name);
 
 /* Prints that none of the programs has the setting, with the nearest name. Returns the exit status. */
 int admin_config_refuse_name(unsigned programs, const char *name);

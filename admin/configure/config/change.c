@@ -49,11 +49,10 @@ static bool is_done(const struct run *run, const struct admin_config_edit *edit)
 
 static void print_value(FILE *out, const struct admin_config_edit *edit, const char *stored)
 {
-    const struct base_settings_item *item = admin_config_item(edit->program, edit->setting.name);
     if (stored != NULL)
         fputs(stored, out);
-    else if (item != NULL && item->storage != BASE_SETTINGS_LOCAL)
-        fprintf(out, "%s (default)", item->preset);
+    else if (admin_config_is_storable(edit->program, edit->setting.name))
+        fprintf(out, "%s (default)", admin_config_item(edit->program, edit->setting.name)->preset);
     else
         fputs("not stored", out);
 }
@@ -82,7 +81,9 @@ static void print_plan(struct run *run)
         fputs(" -> ", run->out);
         print_value(run->out, edit, after);
         fprintf(run->out, ", applies %s\n",
-                strncmp(applies, "at ", 3) == 0 ? applies : "as the process decides");
+                admin_config_is_storable(edit->program, edit->setting.name)
+                    ? applies
+                    : "as the process decides");
         ADMIN_JSON_APPEND(run->changes, "name", edit->setting.name, "for",
                           admin_config_all(edit->program), "before", stored_value(run, edit),
                           "after", after, "applies", applies);
@@ -96,33 +97,9 @@ static void print_plan(struct run *run)
 
 /* ---- Storing ---- */
 
-static enum torc_status send_plan(struct run *run, char ret_text[ADMIN_PLACE_TEXT_SIZE])
-{
-    Torc__Wire__StoredSetting edits[ADMIN_CONFIG_EDITS_MAX];
-    Torc__Wire__StoredSetting *nodes[ADMIN_CONFIG_EDITS_MAX], *routers[ADMIN_CONFIG_EDITS_MAX];
-    Torc__Wire__Config change = TORC__WIRE__CONFIG__INIT;
-    change.version = run->view.map.config.version;
-    change.nodes = nodes;
-    change.routers = routers;
-    for (size_t i = 0; i < run->plan.count; i++) {
-        struct admin_config_edit *edit = &run->plan.edits[i];
-        torc__wire__stored_setting__init(&edits[i]);
-        edits[i].name = edit->setting.name;
-        edits[i].value = edit->setting.value;
-        edits[i].unset = edit->unsets;
-        if (edit->program == CLUSTER_FOR_NODES)
-            nodes[change.n_nodes++] = &edits[i];
-        else
-            routers[change.n_routers++] = &edits[i];
-    }
-    Torc__Wire__Place place = ADMIN_PLACE(SET_CONFIG, set_config, &change);
-    return admin_place(run->view.status.map, &place, ADMIN_PLACE_TIMEOUT_MS, ret_text);
-}
-
 /* Also sends a plan that changes nothing, since only the leader knows that the map is the newest. */
 static int try_plan(struct run *run)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     if (run->view.status.map == NULL)
         return admin_fail(ADMIN_NO_MORE_ANSWERS);
     look(run);
@@ -134,9 +111,11 @@ static int try_plan(struct run *run)
         return 0;
     if (!admin_agree("Store these settings?"))
         return 1;
-    enum torc_status status = send_plan(run, text);
-    if (status != TORC_STALE)
-        return status == TORC_OK ? 0 : admin_fail("%s", text);
+    const struct admin_outcome outcome = admin_change_send(
+        run->view.status.map,
+        admin_change_config(run->plan.edits, run->plan.count, run->view.map.config.version));
+    if (outcome.status != TORC_STALE)
+        return admin_outcome_check(outcome);
     fputs("Another command has changed the stored settings meanwhile. Checking again.\n", run->out);
     admin_view_refresh(&run->view);
     return TRY_AGAIN;
@@ -173,11 +152,10 @@ static int await_processes(struct run *run, uint64_t version)
     }
 }
 
-static bool is_edited(const struct run *run, const char *note)
+static bool is_edited(const struct run *run, const char *name)
 {
     for (size_t i = 0; i < run->plan.count; i++) {
-        const char *name = run->plan.edits[i].setting.name;
-        if (strncmp(note, name, strlen(name)) == 0 && note[strlen(name)] == ':')
+        if (strcmp(run->plan.edits[i].setting.name, name) == 0)
             return true;
     }
     return false;
@@ -190,7 +168,7 @@ static int check_refusals(const struct run *run)
         const struct admin_config_process *process = &run->processes.list[i];
         for (size_t j = 0; j < run->plan.count; j++) {
             const struct admin_config_edit *edit = &run->plan.edits[j];
-            const Torc__Wire__SettingReport *row = admin_config_row(process, edit->setting.name);
+            const struct admin_setting_report *row = admin_config_row(process, edit->setting.name);
             if (edit->program != process->program || edit->unsets)
                 continue;
             if (process->report == NULL || (row != NULL && row->refusal[0] != '\0'))
@@ -216,7 +194,7 @@ static void print_outcome(const struct run *run)
                 : "");
     admin_config_notes_find(&run->view.status, &notes);
     for (size_t i = 0; i < notes.count; i++) {
-        if (is_edited(run, notes.texts[i]))
+        if (is_edited(run, notes.names[i]))
             fprintf(run->out, "%s\n", notes.texts[i]);
     }
     fflush(run->out);

@@ -80,22 +80,31 @@ static const char *cell(const json_t *row, const char *field)
     return text == NULL || text[0] == '\0' ? "-" : text;
 }
 
+static enum cluster_program program_of(const json_t *row)
+{
+    return strcmp(cell(row, "for"), admin_config_all(CLUSTER_FOR_NODES)) == 0 ? CLUSTER_FOR_NODES
+                                                                              : CLUSTER_FOR_ROUTERS;
+}
+
 static void print_table(const json_t *rows)
 {
     struct admin_table table = admin_table("SETTING\tFOR\tSTORED\tDEFAULT\tAPPLIES");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        const char *applies = cell(row, "applies");
+        const struct base_settings_item *item =
+            admin_config_item(program_of(row), cell(row, "name"));
         admin_table_row(&table, "%s\t%s\t%s\t%s\t%s", cell(row, "name"), cell(row, "for"),
                         cell(row, "stored"), cell(row, "default"),
-                        strcmp(applies, "no") == 0 ? "only from a file or --set" : applies);
+                        item != NULL && item->storage == BASE_SETTINGS_LOCAL
+                            ? "only from a file or --set"
+                            : cell(row, "applies"));
     }
     admin_table_print(&table, stdout);
 }
 
 static void print_process(const struct admin_config_process *process, const char *name)
 {
-    const Torc__Wire__SettingReport *row = admin_config_row(process, name);
+    const struct admin_setting_report *row = admin_config_row(process, name);
     printf("  %s %s: ", admin_config_one(process->program), process->name);
     if (process->report == NULL)
         printf("unknown, since it takes part in nothing");
@@ -123,7 +132,7 @@ static void print_processes(const struct admin_status *status, const json_t *row
         if (i == 0 || strcmp(cell(row, "name"), cell(json_array_get(rows, i - 1), "name")) != 0)
             printf("\n%s in force:\n", cell(row, "name"));
         for (size_t p = 0; p < all.count; p++) {
-            if (strcmp(admin_config_all(all.list[p].program), cell(row, "for")) == 0)
+            if (all.list[p].program == program_of(row))
                 print_process(&all.list[p], cell(row, "name"));
         }
     }

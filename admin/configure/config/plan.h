@@ -6,17 +6,12 @@
 #ifndef TORC_ADMIN_CONFIGURE_CONFIG_PLAN_H
 #define TORC_ADMIN_CONFIGURE_CONFIG_PLAN_H
 
+#include "admin/client/changes.h"
 #include "admin/configure/config/processes.h"
 
 enum {
     ADMIN_CONFIG_ARGUMENTS_MAX = 32,
     ADMIN_CONFIG_EDITS_MAX = CLUSTER_PROGRAMS * ADMIN_CONFIG_ARGUMENTS_MAX
-};
-
-struct admin_config_edit {
-    enum cluster_program program;
-    struct cluster_stored_setting setting;
-    bool unsets;
 };
 
 struct admin_config_plan {

@@ -12,8 +12,8 @@ enum { ADMIN_CONFIG_PROCESS_NAME_SIZE = 192 };
 struct admin_config_process {
     enum cluster_program program;
     char name[ADMIN_CONFIG_PROCESS_NAME_SIZE]; /* A node's number, or a router's id and address. */
-    /* Its texts are printable ASCII. NULL: the process is a node that takes no part. */
-    Torc__Wire__ConfigReport *report;
+    /* NULL: the process is a node that takes no part. */
+    const struct admin_config_report *report;
     uint32_t node;                     /* 0: it is a router. */
     uint64_t clients, disk_free_bytes; /* Routers have the first, and nodes the second. */
 };
@@ -24,13 +24,14 @@ struct admin_config_processes {
     size_t count, capacity;
 };
 
+/* The result borrows the reports of the status. */
 void admin_config_processes_find(const struct admin_status *status,
                                  struct admin_config_processes *ret_processes);
 void admin_config_processes_free(struct admin_config_processes *processes);
 
 /* Returns NULL if the process says nothing about the setting. With a report, it then has the default. */
-const Torc__Wire__SettingReport *admin_config_row(const struct admin_config_process *process,
-                                                  const char *name);
+const struct admin_setting_report *admin_config_row(const struct admin_config_process *process,
+                                                    const char *name);
 /* Whether the process has taken the stored settings, or later ones. */
 bool admin_config_is_current(const struct admin_config_processes *processes,
                              const struct admin_config_process *process);

@@ -13,7 +13,7 @@ enum finding { REFUSED, PENDING, OVERRIDDEN, DIFFERS, FINDING_COUNT, NOTHING = F
 
 /* ---- Findings ---- */
 
-static bool is_from_here(const Torc__Wire__SettingReport *row)
+static bool is_from_here(const struct admin_setting_report *row)
 {
     return strcmp(row->source, "default") != 0 && strcmp(row->source, "cluster") != 0;
 }
@@ -21,13 +21,13 @@ static bool is_from_here(const Torc__Wire__SettingReport *row)
 /* Whether another process of the same program has another value. */
 static bool differs(const struct admin_config_processes *all,
                     const struct admin_config_process *process,
-                    const Torc__Wire__SettingReport *row)
+                    const struct admin_setting_report *row)
 {
     for (size_t i = 0; i < all->count; i++) {
         const struct admin_config_process *other = &all->list[i];
         if (other->program != process->program || !admin_config_is_current(all, other))
             continue;
-        const Torc__Wire__SettingReport *its = admin_config_row(other, row->name);
+        const struct admin_setting_report *its = admin_config_row(other, row->name);
         if (its == NULL || strcmp(its->value, row->value) != 0)
             return true;
     }
@@ -37,7 +37,7 @@ static bool differs(const struct admin_config_processes *all,
 /* A process that has not taken the newest settings yet will do so in a moment, and gets no note. */
 static enum finding finding_of(const struct admin_config_processes *all,
                                const struct admin_config_process *process,
-                               const Torc__Wire__SettingReport *row)
+                               const struct admin_setting_report *row)
 {
     if (row == NULL || !admin_config_is_current(all, process))
         return NOTHING;
@@ -82,16 +82,17 @@ static struct admin_text subject_text(const struct subject *subject)
 }
 
 /* Returns the place of a new note. NULL: the list is full. */
-static char *note_new(struct admin_config_notes *notes)
+static char *note_new(struct admin_config_notes *notes, const char *name)
 {
     if (notes->count == ADMIN_CONFIG_NOTES_MAX)
         return NULL;
+    notes->names[notes->count] = name;
     notes->texts[notes->count][0] = '\0';
     return notes->texts[notes->count++];
 }
 
 static void write_note(const struct admin_config_processes *all, enum finding finding,
-                       const struct subject *subject, const Torc__Wire__SettingReport *row,
+                       const struct subject *subject, const struct admin_setting_report *row,
                        char text[ADMIN_CONFIG_NOTE_SIZE])
 {
     const char *source = strcmp(row->source, "file") == 0 ? "a local file" : row->source;
@@ -113,12 +114,12 @@ static void write_note(const struct admin_config_processes *all, enum finding fi
 
 /* Adds a note for all processes of which the same is true, if process `first` is the first of them. */
 static void note_row(const struct admin_config_processes *all, size_t first, enum finding finding,
-                     const Torc__Wire__SettingReport *row, struct admin_config_notes *notes)
+                     const struct admin_setting_report *row, struct admin_config_notes *notes)
 {
     struct subject subject = {.program = all->list[first].program};
     for (size_t i = 0; i < all->count; i++) {
         const struct admin_config_process *process = &all->list[i];
-        const Torc__Wire__SettingReport *its = admin_config_row(process, row->name);
+        const struct admin_setting_report *its = admin_config_row(process, row->name);
         if (process->program != subject.program || finding_of(all, process, its) != finding ||
             (finding >= OVERRIDDEN &&
              (strcmp(its->value, row->value) != 0 || strcmp(its->source, row->source) != 0)))
@@ -127,7 +128,7 @@ static void note_row(const struct admin_config_processes *all, size_t first, enu
             return;
         subject_add(&subject, process);
     }
-    char *text = subject.count == 0 ? NULL : note_new(notes);
+    char *text = subject.count == 0 ? NULL : note_new(notes, row->name);
     if (text != NULL)
         write_note(all, finding, &subject, row, text);
 }
@@ -137,10 +138,10 @@ static void find_notes(const struct admin_config_processes *all, struct admin_co
     notes->count = 0;
     for (enum finding finding = REFUSED; finding < FINDING_COUNT; finding++) {
         for (size_t p = 0; p < all->count && notes->count < ADMIN_CONFIG_NOTES_MAX; p++) {
-            const Torc__Wire__ConfigReport *report = all->list[p].report;
-            for (size_t i = 0; report != NULL && i < report->n_settings; i++) {
-                if (finding_of(all, &all->list[p], report->settings[i]) == finding)
-                    note_row(all, p, finding, report->settings[i], notes);
+            const struct admin_config_report *report = all->list[p].report;
+            for (size_t i = 0; report != NULL && i < report->setting_count; i++) {
+                if (finding_of(all, &all->list[p], &report->settings[i]) == finding)
+                    note_row(all, p, finding, &report->settings[i], notes);
             }
         }
     }
@@ -159,10 +160,10 @@ void admin_config_notes_find(const struct admin_status *status,
 
 static json_t *process_json(const struct admin_config_process *process)
 {
-    const Torc__Wire__ConfigReport *report = process->report;
+    const struct admin_config_report *report = process->report;
     json_t *settings = json_object();
-    for (size_t i = 0; report != NULL && i < report->n_settings; i++) {
-        const Torc__Wire__SettingReport *row = report->settings[i];
+    for (size_t i = 0; report != NULL && i < report->setting_count; i++) {
+        const struct admin_setting_report *row = &report->settings[i];
         ADMIN_JSON_SET(settings, row->name,
                        ADMIN_JSON("value", row->value, "source", admin_json_label(row->source),
                                   "pending", admin_json_label(row->pending), "refusal",

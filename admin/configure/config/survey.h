@@ -14,6 +14,7 @@ enum { ADMIN_CONFIG_NOTES_MAX = 32, ADMIN_CONFIG_NOTE_SIZE = 512 };
 
 struct admin_config_notes { /* Sentences without a full stop, the most urgent first. */
     size_t count;
+    const char *names[ADMIN_CONFIG_NOTES_MAX]; /* The setting of each. Borrowed from the status. */
     char texts[ADMIN_CONFIG_NOTES_MAX][ADMIN_CONFIG_NOTE_SIZE];
 };
 

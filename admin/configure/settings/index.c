@@ -58,12 +58,8 @@ static bool map_has_index(const struct command *command)
 
 static int map_change(struct command *command, bool removes)
 {
-    uint8_t bytes[WIRE_INDEX_SIZE_MAX];
-    Torc__Wire__SetIndex change = TORC__WIRE__SET_INDEX__INIT;
-    change.index = (ProtobufCBinaryData){wire_index_write(bytes, &command->index), bytes};
-    change.removes = removes;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_INDEX, set_index, &change);
-    if (admin_place_or_fail(command->view.status.map, &place) != 0)
+    const struct admin_change change = admin_change_index(&command->index, removes);
+    if (admin_outcome_check(admin_change_send(command->view.status.map, change)) != 0)
         return 1;
     admin_view_refresh_patiently(&command->view);
     return 0;

@@ -52,10 +52,7 @@ static json_t *limits_json(const struct cluster_map *map, const struct wire_limi
 /* `string` 0: string_size_max stays. */
 static int limits_set(struct admin_view *view, const struct wire_limits *limits, uint32_t string)
 {
-    Torc__Wire__Limits message = cluster_limits_message(limits);
-    message.string_size_max = string;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_LIMITS, set_limits, &message);
-    return admin_settings_change(view, &place);
+    return admin_outcome_check(admin_settings_send(view, admin_change_limits(limits, string)));
 }
 
 static int change(struct admin_view *view, const struct admin_limit_options *given, uint32_t string,

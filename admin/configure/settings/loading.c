@@ -10,16 +10,10 @@
 #include "ring/cluster/settings.h"
 
 int admin_loading_set(struct admin_view *view, const char *source, bool begins)
-{ /* `source` may point into the map, which changes. */
-    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    struct admin_text copy = admin_text("%s", source);
-    change.source = copy.text;
-    change.begins = begins;
-    change.settings_version = view->map.settings.version;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
-    place.set_loading = &change;
-    return admin_settings_change(view, &place);
+{
+    const struct admin_loading loading = {source, begins,
+                                          .settings_version = view->map.settings.version};
+    return admin_outcome_check(admin_settings_send(view, admin_change_loading(loading)));
 }
 
 int admin_loading_refuse(const char *source, const char *undone)

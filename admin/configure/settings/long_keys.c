@@ -19,7 +19,7 @@ static const char *page_ask(struct admin_view *view, struct admin_caller *caller
          admin_view_refresh(view)) {
         struct wire_answer answer;
         size_t cursor = 0;
-        reading.address = admin_status_leader(&view->status, shard).address;
+        reading.address = admin_status_shard(&view->status, shard).leader_address;
         const char *problem = reading.address == NULL ? "it has no leader"
                                                       : admin_read_ask(caller, &reading, &answer);
         if (problem == NULL)

@@ -10,27 +10,21 @@
 #include "admin/cli/report.h"
 #include "admin/cli/table.h"
 #include "admin/cli/wait.h"
+#include "admin/client/changes.h"
 #include "admin/client/level.h"
-#include "admin/client/look.h"
 #include "admin/client/name_wait.h"
 #include "admin/client/names.h"
 #include "admin/client/routers.h"
+#include "admin/client/view.h"
 #include "lib/base/version.h"
 
 enum { ASK_MS = 2000, PAUSE_MS = 100, TEXT_SIZE = 16384, TIMEOUT_MS_DEFAULT = 30000 };
 
 /* ---- The levels of the nodes ---- */
 
-static uint32_t level_of(uint32_t said)
+static uint32_t level_of(const struct cluster_map *map)
 {
-    return said == 0 ? TORC_LEVEL_MIN : said;
-}
-
-struct admin_upgrade_levels admin_upgrade_levels_of(const Torc__Wire__StatusReply *reply)
-{
-    return (struct admin_upgrade_levels){.min = level_of(reply->level_min),
-                                         .max = level_of(reply->level_max),
-                                         .stored = level_of(reply->level)};
+    return map->feature_level == 0 ? TORC_LEVEL_MIN : map->feature_level;
 }
 
 static bool is_left_out(const struct admin_upgrade_options *options, uint32_t node)
@@ -49,9 +43,8 @@ static uint32_t highest_level(const struct admin_status *status)
     for (size_t i = 0; i < status->map->node_count; i++) {
         const struct admin_status_node *node =
             admin_status_listed(status, status->map->nodes[i].id);
-        if (node != NULL && node->reply != NULL &&
-            admin_upgrade_levels_of(node->reply).max > highest)
-            highest = admin_upgrade_levels_of(node->reply).max;
+        if (node != NULL && node->report != NULL && node->report->level_max > highest)
+            highest = node->report->level_max;
     }
     return highest;
 }
@@ -63,8 +56,8 @@ static uint32_t node_judge(const struct admin_status *status, const struct clust
 {
     const struct admin_status_node *node = admin_status_listed(status, named->id);
     const char *line = text[0] == '\0' ? "" : "\n";
-    uint32_t from = level_of(status->map->feature_level);
-    if (node == NULL || node->reply == NULL) {
+    uint32_t from = level_of(status->map);
+    if (node == NULL || node->report == NULL) {
         admin_append(text, text_size,
                      "%snode %u at %s %s: start it, with a torc of this version. If its data is "
                      "lost, --without %u continues without it",
@@ -72,20 +65,19 @@ static uint32_t node_judge(const struct admin_status *status, const struct clust
                      node == NULL ? "does not answer" : node->reason, named->id);
         return from;
     }
-    if (node->reply->trouble[0] != '\0') {
+    if (node->report->trouble[0] != '\0') {
         admin_append(text, text_size,
                      "%snode %u at %s takes part in nothing: %s. --without %u continues without it",
-                     line, named->id, named->address, node->reply->trouble, named->id);
+                     line, named->id, named->address, node->report->trouble, named->id);
         return from;
     }
-    struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
-    if (levels.max < highest)
+    if (node->report->level_max < highest)
         admin_append(text, text_size,
                      "%snode %u at %s runs torc %s, which knows feature levels up to %u, and not "
                      "level %u: stop it, install the newer torc there, and start it again",
-                     line, named->id, named->address, admin_status_version(node->reply).text,
-                     levels.max, highest);
-    return levels.max;
+                     line, named->id, named->address, node->report->version,
+                     node->report->level_max, highest);
+    return node->report->level_max;
 }
 
 /* The same for the routers that serve. An older one would go on serving, but without what the level promises. For
@@ -118,7 +110,7 @@ struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
                                               const struct admin_upgrade_options *options,
                                               char *ret_text, size_t text_size)
 {
-    uint32_t from = level_of(status->map->feature_level), highest = highest_level(status);
+    uint32_t from = level_of(status->map), highest = highest_level(status);
     struct admin_upgrade_plan plan = {.from = from, .to = highest};
     ret_text[0] = '\0';
     if (highest == from) /* Nothing would change, so no node has to answer. */
@@ -146,72 +138,46 @@ struct raising {
     struct admin_caller *caller;
     const struct admin_status *status;
     const struct admin_upgrade_options *options;
-    Torc__Wire__RaiseLevel change;
     char *text;
     size_t text_size;
 };
 
-static Torc__Wire__Place place_of(struct raising *raising)
-{
-    Torc__Wire__Place place = ADMIN_PLACE(RAISE_LEVEL, raise_level, &raising->change);
-    return place;
-}
-
-/* Has one node mark its stored data. Returns TORC_OK if it is marked. Otherwise the text says why
- * not. */
-static enum torc_status node_mark(struct raising *raising, const struct cluster_map_node *node)
-{
-    const Torc__Wire__Place place = place_of(raising);
-    enum torc_status status =
-        admin_caller_place(raising->caller, node->address, node->id, &place, ASK_MS);
-    const char *refusal = "";
-    if (status == TORC_OK) {
-        refusal = admin_caller_result(raising->caller)->text;
-        status = (enum torc_status)admin_caller_result(raising->caller)->status;
-    }
-    if (status != TORC_OK)
-        admin_store(raising->text, raising->text_size, "node %u at %s: %s", node->id, node->address,
-                    refusal[0] != '\0' ? refusal : admin_caller_failure(raising->caller, status));
-    return status;
-}
-
-static bool mark_all(struct raising *raising)
+/* Has each node mark its stored data. */
+static bool mark_all(struct raising *raising, uint32_t level)
 {
     const struct cluster_map *map = raising->status->map;
     struct admin_wait wait = admin_wait_until(raising->options->deadline_ms, PAUSE_MS);
-    raising->change.stored_data = 1;
     for (size_t i = 0; i < map->node_count; i++) {
-        enum torc_status status = TORC_OK;
-        if (is_left_out(raising->options, map->nodes[i].id))
+        const struct cluster_map_node *node = &map->nodes[i];
+        struct admin_outcome outcome;
+        if (is_left_out(raising->options, node->id))
             continue;
         do {
-            status = node_mark(raising, &map->nodes[i]);
-        } while ((status == TORC_BUSY || status == TORC_TIMEOUT) && admin_wait_next(&wait));
-        if (status != TORC_OK)
+            outcome =
+                admin_change_tell(raising->caller, node->address, node->id,
+                                  admin_change_level(level, true /* of_stored_data */), ASK_MS);
+        } while ((outcome.status == TORC_BUSY || outcome.status == TORC_TIMEOUT) &&
+                 admin_wait_next(&wait));
+        if (outcome.status != TORC_OK) {
+            admin_store(raising->text, raising->text_size, "node %u at %s: %s", node->id,
+                        node->address, outcome.text);
             return false;
+        }
     }
     return true;
 }
 
-/* Asks the placement group to raise the level of the map. All nodes have marked their data
- * before. */
-static bool raise_map(struct raising *raising)
-{
-    char why[ADMIN_PLACE_TEXT_SIZE];
-    uint64_t now_ms = admin_now_ms(), deadline_ms = raising->options->deadline_ms;
-    uint64_t rest_ms = now_ms < deadline_ms ? deadline_ms - now_ms : 1;
-    raising->change.stored_data = 0;
-    const Torc__Wire__Place place = place_of(raising);
-    if (admin_place(raising->status->map, &place, (unsigned)rest_ms, why) == TORC_OK)
-        return true;
-    admin_store(raising->text, raising->text_size, "%s", why);
-    return false;
-}
-
+/* The placement group raises the level of the map only after all nodes have marked their data. */
 static bool raise_to(struct raising *raising, uint32_t level)
 {
-    raising->change.level = level;
-    return mark_all(raising) && raise_map(raising);
+    if (!mark_all(raising, level))
+        return false;
+    const uint64_t now_ms = admin_now_ms(), deadline_ms = raising->options->deadline_ms;
+    struct admin_change change = admin_change_level(level, false /* of_stored_data */);
+    change.timeout_ms = now_ms < deadline_ms ? (unsigned)(deadline_ms - now_ms) : 1;
+    const struct admin_outcome outcome = admin_change_send(raising->status->map, change);
+    admin_store(raising->text, raising->text_size, "%s", outcome.text);
+    return outcome.status == TORC_OK;
 }
 
 /* Returns true if all nodes, except those left out, have a map of this level. */
@@ -233,8 +199,8 @@ static bool all_have(struct raising *raising, uint32_t level)
         const struct admin_status_node *node = admin_status_listed(&now, map->nodes[i].id);
         if (is_left_out(raising->options, map->nodes[i].id))
             continue;
-        all = node != NULL && node->reply != NULL && node->reply->level >= level &&
-              node->reply->map_version >= now.map->version;
+        all = node != NULL && node->report != NULL && node->report->level >= level &&
+              node->report->map_version >= now.map->version;
         if (!all)
             admin_store(
                 raising->text, raising->text_size,
@@ -254,7 +220,6 @@ bool admin_upgrade_raise(const struct admin_status *status, uint32_t level,
                               .options = options,
                               .text = ret_text,
                               .text_size = text_size};
-    torc__wire__raise_level__init(&raising.change);
     ret_text[0] = '\0';
     /* Shard 0 of an old cluster may turn out to have no majority, and this version cannot recover it. So the first
      * marks leave the data to the previous release, which can. */
@@ -273,25 +238,25 @@ bool admin_upgrade_raise(const struct admin_status *status, uint32_t level,
 struct upgrade {
     struct admin_upgrade_options options;
     struct admin_upgrade_plan plan;
-    struct admin_status status;
+    struct admin_view view;
     char text[TEXT_SIZE]; /* Reasons why the level cannot be higher. */
 };
 
 static void nodes_print(const struct upgrade *upgrade)
 {
-    const struct admin_status *status = &upgrade->status;
+    const struct admin_status *status = &upgrade->view.status;
     struct admin_table table = admin_table(">node\taddress\tversion\t>levels\t>stored");
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        if (node->reply == NULL) {
+        if (node->report == NULL) {
             admin_table_row(&table, "%u\t%s\t%s", node->id, node->address, node->reason);
             continue;
         }
-        struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
         struct admin_text range =
-            admin_text(levels.min == levels.max ? "%u" : "%u-%u", levels.min, levels.max);
-        admin_table_row(&table, "%u\t%s\t%s\t%s\t%u", node->reply->node, node->address,
-                        admin_status_version(node->reply).text, range.text, levels.stored);
+            admin_text(node->report->level_min == node->report->level_max ? "%u" : "%u-%u",
+                       node->report->level_min, node->report->level_max);
+        admin_table_row(&table, "%u\t%s\t%s\t%s\t%u", node->report->node, node->address,
+                        node->report->version, range.text, node->report->level);
     }
     admin_table_print(&table, stdout);
     printf("\nthe cluster has feature level %u\n", upgrade->plan.from);
@@ -302,14 +267,12 @@ static json_t *nodes_json(const struct admin_status *status)
     json_t *list = json_array();
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        struct admin_upgrade_levels levels = {0};
-        if (node->reply != NULL)
-            levels = admin_upgrade_levels_of(node->reply);
         json_t *json = ADMIN_JSON("node", admin_status_node_id(node), "address", node->address,
-                                  "answers", json_boolean(node->reply != NULL));
-        if (node->reply != NULL)
-            ADMIN_JSON_SET(json, "version", admin_status_version(node->reply).text, "level_min",
-                           levels.min, "level_max", levels.max, "level", levels.stored);
+                                  "answers", json_boolean(node->report != NULL));
+        if (node->report != NULL)
+            ADMIN_JSON_SET(json, "version", node->report->version, "level_min",
+                           node->report->level_min, "level_max", node->report->level_max, "level",
+                           node->report->level);
         json_array_append_new(list, json);
     }
     return list;
@@ -330,8 +293,9 @@ static json_t *problems_json(const char *text)
 
 static void json_print(const struct upgrade *upgrade, uint32_t level, const char *problems)
 {
-    json_t *json = ADMIN_JSON("level", level, "possible", upgrade->plan.to, "nodes",
-                              nodes_json(&upgrade->status), "problems", problems_json(problems));
+    json_t *json =
+        ADMIN_JSON("level", level, "possible", upgrade->plan.to, "nodes",
+                   nodes_json(&upgrade->view.status), "problems", problems_json(problems));
     admin_json_write(json, JSON_INDENT(2), stdout);
 }
 
@@ -341,7 +305,7 @@ static bool is_agreed(const struct upgrade *upgrade)
     const struct admin_upgrade_plan *plan = &upgrade->plan;
     if (admin_is_dry_run ? plan->held_up : admin_is_json && !admin_has_yes)
         return false;
-    admin_agree_name_cluster(NULL /* where */, upgrade->status.cluster.bytes);
+    admin_agree_name_cluster(NULL /* where */, upgrade->view.status.cluster.bytes);
     admin_json_plan(ADMIN_JSON("level", plan->from, "possible", plan->to));
     admin_harm(ADMIN_ENDS_PROTECTION,
                "The level rises to %u. From then on no older torc can start on the nodes' data.",
@@ -354,12 +318,16 @@ static bool is_agreed(const struct upgrade *upgrade)
 static int upgrade_run(struct upgrade *upgrade)
 {
     char why[TEXT_SIZE / 4] = "";
+    upgrade->plan = admin_upgrade_judge(&upgrade->view.status, &upgrade->options, upgrade->text,
+                                        sizeof(upgrade->text));
+    if (!admin_is_json)
+        nodes_print(upgrade);
     const struct admin_upgrade_plan *plan = &upgrade->plan;
     bool wanted = plan->to > plan->from, agreed = wanted && is_agreed(upgrade);
     if (admin_dry_run_has_stopped())
         return 1;
-    bool raised = agreed && admin_upgrade_raise(&upgrade->status, plan->to, &upgrade->options, why,
-                                                sizeof(why));
+    bool raised = agreed && admin_upgrade_raise(&upgrade->view.status, plan->to, &upgrade->options,
+                                                why, sizeof(why));
     if (admin_is_json) {
         const char *problems = why[0] != '\0' && !raised ? why : upgrade->text;
         json_print(upgrade, raised ? plan->to : plan->from, problems);
@@ -391,7 +359,7 @@ static int without_add(struct admin_upgrade_options *options, uint32_t id)
 /* Finds the nodes of --without. Returns 0, or 2 after it has printed what is wrong. */
 static int without_read(const struct admin_texts *names, struct upgrade *upgrade)
 {
-    const struct cluster_map *map = upgrade->status.map;
+    const struct cluster_map *map = upgrade->view.status.map;
     bool named[CLUSTER_MAP_NODES_MAX] = {false};
     int code = 0;
 
@@ -408,7 +376,6 @@ static int without_read(const struct admin_texts *names, struct upgrade *upgrade
 int admin_upgrade_main(int argc, char **argv)
 {
     static struct upgrade upgrade;
-    static struct admin_target target;
     struct admin_target_options where = {NULL, NULL};
     struct admin_texts without = {.count = 0};
     uint64_t timeout_ms = TIMEOUT_MS_DEFAULT;
@@ -452,19 +419,12 @@ int admin_upgrade_main(int argc, char **argv)
         return code;
     admin_name_wait_allow(timeout_ms);
     admin_level_accept_old();
-    code = admin_look(&where, &target, &upgrade.status);
-    if (code != 0)
-        return code;
+    code = admin_view_open_to_read(&upgrade.view, &where);
     upgrade.options.deadline_ms = admin_now_ms() + timeout_ms;
-    if (without_read(&without, &upgrade) != 0) {
-        admin_status_free(&upgrade.status);
-        return 2;
-    }
-    upgrade.plan =
-        admin_upgrade_judge(&upgrade.status, &upgrade.options, upgrade.text, sizeof(upgrade.text));
-    if (!admin_is_json)
-        nodes_print(&upgrade);
-    code = upgrade_run(&upgrade);
-    admin_status_free(&upgrade.status);
+    if (code == 0 && without_read(&without, &upgrade) != 0)
+        code = 2;
+    if (code == 0)
+        code = upgrade_run(&upgrade);
+    admin_view_close(&upgrade.view);
     return code;
 }

@@ -16,13 +16,6 @@
 
 #include "admin/client/status.h"
 
-/* The levels of a node. Versions that do not report them run level 1. */
-struct admin_upgrade_levels {
-    uint32_t min, max;
-    uint32_t stored; /* The level that its stored data is marked with. */
-};
-struct admin_upgrade_levels admin_upgrade_levels_of(const Torc__Wire__StatusReply *reply);
-
 struct admin_upgrade_plan {
     uint32_t from; /* The level of the map. */
     uint32_t to;   /* The highest level that all nodes and routers serve at, or else `from`. */

@@ -5,8 +5,7 @@
 #include <unistd.h>
 
 #include "admin/cli/wait.h"
-#include "lib/access/codec.h"
-#include "admin/configure/access/record.h"
+#include "admin/client/access.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -93,33 +92,22 @@ void admin_users_warn(const struct admin_users *users)
         user_warn(users, users->set_names.items[i].word, users->set_texts.items[i].word);
 }
 
-static enum torc_status change_send(const struct admin_users *users,
-                                    char text[ADMIN_PLACE_TEXT_SIZE], bool *ret_repeated)
+static struct admin_outcome change_send(const struct admin_users *users)
 {
-    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
-    change.version = users->record.version;
-    change.n_set_users = users->set_names.count;
-    change.n_delete_users = users->deleted.count;
-    Torc__Wire__AccessUser *set = calloc(change.n_set_users + 1, sizeof(*set));
-    change.set_users = calloc(change.n_set_users + 1, sizeof(Torc__Wire__AccessUser *));
-    change.delete_users = calloc(change.n_delete_users + 1, sizeof(*change.delete_users));
-    TORC_ASSERT(set != NULL && change.set_users != NULL && change.delete_users != NULL);
-    for (size_t i = 0; i < change.n_set_users; i++) {
-        set[i] = access_user_message(
-            &(struct access_user){users->set_names.items[i].word, users->set_texts.items[i].word});
-        change.set_users[i] = &set[i];
-    }
-    for (size_t i = 0; i < change.n_delete_users; i++) {
-        struct base_bytes name = users->deleted.items[i].word;
-        change.delete_users[i] = (ProtobufCBinaryData){name.size, (uint8_t *)name.data};
-    }
-    const Torc__Wire__Place place = ADMIN_PLACE(CHANGE_ACCESS, change_access, &change);
-    enum torc_status status =
-        admin_place_repeated(users->map, &place, ADMIN_PLACE_TIMEOUT_MS, text, ret_repeated);
+    struct access_user *set = calloc(users->set_names.count + 1, sizeof(*set));
+    struct base_bytes *deleted = calloc(users->deleted.count + 1, sizeof(*deleted));
+    struct admin_access_edit edit = {users->record.version, .set_users = set,
+                                     .delete_users = deleted};
+    TORC_ASSERT(set != NULL && deleted != NULL);
+    for (size_t i = 0; i < users->set_names.count; i++)
+        set[edit.set_count++] =
+            (struct access_user){users->set_names.items[i].word, users->set_texts.items[i].word};
+    for (size_t i = 0; i < users->deleted.count; i++)
+        deleted[edit.delete_count++] = users->deleted.items[i].word;
+    const struct admin_change change = admin_change_access(&edit);
     free(set);
-    free(change.set_users);
-    free(change.delete_users);
-    return status;
+    free(deleted);
+    return admin_change_send(users->map, change);
 }
 
 /* Ends a dry run. */
@@ -148,11 +136,8 @@ static int change_show(const struct admin_users *users)
 
 int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *context)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct admin_wait wait = admin_wait_for(ADMIN_PLACE_TIMEOUT_MS, STALE_PAUSE_MS);
-    enum torc_status status = TORC_OK;
-    while (status == TORC_OK) {
-        bool repeated = false;
+    do {
         change_clear(users);
         int code = plan(users, context);
         for (size_t i = 0; i < users->set_texts.count && code == 0; i++)
@@ -164,17 +149,15 @@ int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *
             return change_show(users);
         if (code != 0)
             return code;
-        status = change_send(users, text, &repeated);
-        if (status == TORC_OK)
-            return 0;
-        if (status == TORC_STALE && repeated) /* Rules that are applied twice may add a selector. */
+        const struct admin_outcome outcome = change_send(users);
+        /* Rules that are applied twice may add a selector. */
+        if (outcome.status == TORC_STALE && outcome.is_repeated)
             return admin_fail("another command has changed the users at the same time, and this "
                               "change may have been made before it; see `torc-admin user list`");
-        if (status != TORC_STALE || !admin_wait_next(&wait))
-            break;
-        status = admin_access_read(users->map, &users->record, text);
-    }
-    return admin_fail("%s", text);
+        if (outcome.status != TORC_STALE || !admin_wait_next(&wait))
+            return admin_outcome_check(outcome);
+    } while (admin_access_read_or_fail(users->map, &users->record) == 0);
+    return 1;
 }
 
 /* ---- Files and output ---- */

@@ -15,7 +15,6 @@ cc_library(
         "//admin/client",
         "//lib/base",
         "//lib/base:jansson",
-        "//lib/wire:proto",
         "//ring/cluster:map",
     ],
 )

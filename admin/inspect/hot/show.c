@@ -7,9 +7,9 @@
 #include "admin/cli/report.h"
 #include "admin/cli/table.h"
 #include "admin/client/figures_show.h"
-#include "admin/client/look.h"
+#include "admin/client/view.h"
 #include "admin/inspect/hot/commands.h"
-#include "admin/inspect/hot/hot.h"
+#include "admin/client/hot.h"
 
 enum { EXIT_INCOMPLETE = 3, LIMIT = 10, LIMIT_MAX = 100000 };
 
@@ -142,8 +142,7 @@ static const struct admin_usage usage = {
 
 int admin_hot_main(int argc, char **argv)
 {
-    static struct admin_target target;
-    static struct admin_status status;
+    static struct admin_view view;
     bool json = false;
     uint64_t limit = LIMIT;
     struct admin_target_options where = {NULL, NULL};
@@ -156,13 +155,13 @@ int admin_hot_main(int argc, char **argv)
     int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)
         return code;
-    code = admin_look(&where, &target, &status);
+    code = admin_view_open_to_read(&view, &where);
     if (code != 0)
         return code;
-    json_t *result = admin_hot_gather(&status, (size_t)limit);
+    json_t *result = admin_hot_gather(&view.status, (size_t)limit);
     struct admin_figures figures;
-    admin_figures_ask(&status, status.map, &figures);
-    admin_status_free(&status);
+    admin_figures_ask(&view.status, view.status.map, &figures);
+    admin_view_close(&view);
     if (json) {
         figures_add(result, &figures, (size_t)limit);
         admin_json_print(json_incref(result));

@@ -42,9 +42,9 @@ static bool is_gone(const struct play *play, uint32_t node)
 static uint64_t find_replace_after(const struct play *play)
 {
     const struct cluster_map_group *group = &play->view->map.groups[0];
-    const struct cluster_map_replica *leader = admin_view_leader(play->view, group);
-    if (leader != NULL && !is_gone(play, leader->node))
-        return admin_view_node(play->view, leader->node)->replace_after_ms;
+    const struct admin_node_report *judge = admin_view_shard(play->view, group->id).leader_report;
+    if (judge != NULL && !is_gone(play, judge->node))
+        return judge->replace_after_ms;
     uint64_t longest_ms = 0;
     for (uint32_t i = 0; i < group->replica_count; i++) {
         if (!group->replicas[i].voter || is_gone(play, group->replicas[i].node))
@@ -57,27 +57,19 @@ static uint64_t find_replace_after(const struct play *play)
     return longest_ms;
 }
 
-/* Returns for how long no node has heard the node, as the leader of the placement group knows it. */
-static uint64_t silence_of(const struct admin_view *view, uint32_t node)
-{
-    const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[0]);
-    const Torc__Wire__StatusReply *judge =
-        leader == NULL ? NULL : admin_view_node(view, leader->node);
-    return judge == NULL ? 0 : admin_status_unheard_ms(judge, node);
-}
-
 static void lose_nodes(struct play *play, const bool *lost)
 {
     struct admin_forecast *forecast = play->forecast;
     for (uint32_t at = 0; at < play->map.node_count; at++) {
-        forecast->nodes[at].is_gone = lost[at] || play->view->replies[at] == NULL;
+        forecast->nodes[at].is_gone = lost[at] || play->view->reports[at] == NULL;
         play->liveness[at] = lost[at] ? CLUSTER_SILENT : play->view->liveness[at];
         if (lost[at])
             play->facts->disks[at] = (struct cluster_disk){.size = 0};
     }
     uint64_t wait_ms = forecast->replace_after_ms = find_replace_after(play);
+    const struct admin_node_report *judge = admin_view_shard(play->view, 0).leader_report;
     for (uint32_t at = 0; at < play->map.node_count; at++) {
-        uint64_t silent_ms = silence_of(play->view, play->map.nodes[at].id);
+        uint64_t silent_ms = admin_report_unheard_ms(judge, play->map.nodes[at].id);
         play->dead_ms[at] = !forecast->nodes[at].is_gone || wait_ms == 0
                                 ? BASE_NEVER
                                 : base_max(wait_ms, silent_ms) - silent_ms;
@@ -90,21 +82,20 @@ static bool stops(const struct play *play, const struct cluster_map_group *group
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
     memcpy(liveness, play->liveness, sizeof(liveness));
     for (uint32_t i = 0; i < group->replica_count; i++) {
-        const Torc__Wire__ReplicaStatus *said = admin_view_replica(play->view, &group->replicas[i]);
-        if (said != NULL && said->lost)
+        if (admin_view_report_of(play->view, &group->replicas[i])->lost)
             liveness[position(play, group->replicas[i].node)] = CLUSTER_SILENT;
     }
-    struct consensus_members members;
-    if (!admin_members_logged(&play->view->status, group->id, &members))
+    const struct consensus_members *members = admin_members_logged(&play->view->status, group->id);
+    if (members->count == 0)
         return !cluster_repair_has_majority(&play->map, liveness, group);
     uint32_t present = 0;
-    for (uint32_t i = 0; i < members.count; i++) {
-        uint32_t node = members.list[i].node;
+    for (uint32_t i = 0; i < members->count; i++) {
+        uint32_t node = members->list[i].node;
         if (cluster_map_find_node(&play->map, node) != NULL &&
             liveness[position(play, node)] <= CLUSTER_FULL)
             present |= UINT32_C(1) << i;
     }
-    return !consensus_members_have_quorum(&members, present);
+    return !consensus_members_have_quorum(members, present);
 }
 
 /* Leaders send the snapshots. Elections are random, but the nodes then even their leaders out, so this takes
@@ -142,9 +133,8 @@ static void add_wait(struct play *play, uint32_t g, uint32_t from, enum admin_wa
 /* A sender's snapshots share its rate, and a receiver takes only a few at once. */
 static void time_copy(struct play *play, uint32_t sender, uint32_t receiver, uint64_t bytes)
 {
-    const Torc__Wire__StatusReply *reply = play->view->replies[sender];
-    uint64_t rate =
-        cluster_repair_rate(admin_status_counter(reply, "rebuild_rate_max"), reply->processors);
+    const struct admin_node_report *report = play->view->reports[sender];
+    uint64_t rate = cluster_repair_rate(report->rebuild_rate_max, report->processors);
     uint64_t takes_ms = bytes * 1000 / rate;
     play->sent_ms[sender] = base_max(play->sent_ms[sender], play->now_ms) + takes_ms;
     play->received_ms[receiver] = base_max(play->received_ms[receiver], play->now_ms) +
@@ -161,14 +151,14 @@ static void add_rebuild(struct play *play, uint32_t g, uint32_t from, uint32_t t
     struct admin_forecast_replica *replica = add_replica(play, g, from);
     const struct cluster_map_replica *there =
         cluster_map_replica_on(&play->view->map.groups[g], to);
-    const Torc__Wire__ReplicaStatus *size = admin_status_size(&play->view->status, replica->group);
-    const Torc__Wire__ReplicaStatus *said =
-        there == NULL ? NULL : admin_view_replica(play->view, there);
+    const struct admin_replica_report *size =
+        admin_status_shard(&play->view->status, replica->group).size;
+    const struct admin_replica_report *said = admin_view_report_of(play->view, there);
     bool is_empty = replica->group == CLUSTER_PLACEMENT_GROUP || (there != NULL && there->voter);
     replica->to = to;
-    replica->knows_bytes = is_empty || (size != NULL && size->knows_bytes);
+    replica->knows_bytes = is_empty || size->knows_bytes;
     replica->bytes = is_empty || !replica->knows_bytes ? 0 : size->bytes;
-    if (said != NULL && said->rebuild != NULL)
+    if (said->rebuild != NULL)
         replica->bytes = base_max(replica->bytes, said->rebuild->bytes) - said->rebuild->bytes;
     if (forecast->rebuild_count++ == 0)
         forecast->begins_ms = play->now_ms;

@@ -100,8 +100,8 @@ static void print_disks(const struct admin_view *view, const struct admin_foreca
         if (node->rebuilds > 0 || node->missing > 0)
             admin_table_row(&table, "%u\t%s\t%s\t%s\t%s%s", view->map.nodes[at].id,
                             admin_bytes(node->bytes).text,
-                            admin_bytes(view->replies[at]->disk_free_bytes).text,
-                            admin_bytes(view->replies[at]->disk_needed_bytes).text,
+                            admin_bytes(view->reports[at]->disk_free_bytes).text,
+                            admin_bytes(view->reports[at]->disk_needed_bytes).text,
                             node->missing > 0 ? "lacks " : "fits",
                             node->missing > 0 ? admin_bytes(node->missing).text : "");
     }
@@ -180,8 +180,8 @@ static json_t *disks_json(const struct admin_view *view, const struct admin_fore
         const struct admin_forecast_node *node = &forecast->nodes[at];
         if (node->rebuilds > 0 || node->missing > 0)
             ADMIN_JSON_APPEND(list, "node", view->map.nodes[at].id, "estimated_bytes", node->bytes,
-                              "disk_free_bytes", view->replies[at]->disk_free_bytes,
-                              "disk_needed_bytes", view->replies[at]->disk_needed_bytes, "fits",
+                              "disk_free_bytes", view->reports[at]->disk_free_bytes,
+                              "disk_needed_bytes", view->reports[at]->disk_needed_bytes, "fits",
                               json_boolean(node->missing == 0), "missing_bytes", node->missing);
     }
     return list;
@@ -273,7 +273,7 @@ int admin_rehearse_main(int argc, char **argv)
             rehearsal.lost);
     if (code == 0) {
         for (uint32_t at = 0; at < view->map.node_count; at++)
-            rehearsal.down[at] = view->replies[at] == NULL;
+            rehearsal.down[at] = view->reports[at] == NULL;
         admin_forecast_make(view, rehearsal.lost, &rehearsal.forecast);
         if (json)
             print_json(&rehearsal);

@@ -25,33 +25,18 @@ struct report {
     struct admin_target target;
     struct admin_status status;
     /* In the order of the status's nodes. Each has one of the two. */
-    Torc__Wire__Diagnostics *answers[ADMIN_TARGET_NODES_MAX];
+    json_t *answers[ADMIN_TARGET_NODES_MAX];
     const char *failures[ADMIN_TARGET_NODES_MAX];
     json_t *logs, *missing;
 };
 
 /* ---- Nodes ---- */
 
-static void ask_node(struct admin_caller *caller, size_t index, void *context)
+static json_t *events_json(struct base_bytes text)
 {
-    struct report *report = context;
-    const struct admin_status_node *node = &report->status.nodes[index];
-    if (node->reply == NULL) {
-        report->failures[index] = node->reason;
-        return;
-    }
-    enum torc_status status = admin_caller_ask_diagnostics(
-        caller, node->address, false /* wants_callers */, ASK_MS, &report->answers[index]);
-    if (status != TORC_OK)
-        report->failures[index] = status == TORC_DENIED ? "sends its events only to an admin key"
-                                                        : admin_caller_failure(caller, status);
-}
-
-static json_t *events_json(ProtobufCBinaryData text)
-{
-    if (text.len == 0)
+    if (text.size == 0)
         return ADMIN_JSON("events", json_array(), "lines_left_out", json_integer(0));
-    FILE *log = fmemopen(text.data, text.len, "r");
+    FILE *log = fmemopen((void *)text.data, text.size, "r");
     TORC_ASSERT(log != NULL);
     json_t *json = admin_report_events(log);
     fclose(log);
@@ -59,15 +44,36 @@ static json_t *events_json(ProtobufCBinaryData text)
 }
 
 /* Returns the series, without the lines of help. */
-static json_t *metrics_json(ProtobufCBinaryData text)
+static json_t *metrics_json(struct base_bytes text)
 {
     json_t *series = json_array();
-    for (struct base_bytes rest = base_bytes_of(text.data, text.len); rest.size > 0;) {
+    for (struct base_bytes rest = text; rest.size > 0;) {
         struct base_bytes line = base_slice_split(&rest, '\n');
         if (line.size > 0 && line.data[0] != '#')
             json_array_append_new(series, json_stringn((const char *)line.data, line.size));
     }
     return series;
+}
+
+static void ask_node(struct admin_caller *caller, size_t index, void *context)
+{
+    struct report *report = context;
+    const struct admin_status_node *node = &report->status.nodes[index];
+    if (node->report == NULL) {
+        report->failures[index] = node->reason;
+        return;
+    }
+    struct base_bytes events, metrics;
+    enum torc_status status =
+        admin_caller_ask_events(caller, node->address, ASK_MS, &events, &metrics);
+    if (status != TORC_OK) {
+        report->failures[index] = status == TORC_DENIED ? "sends its events only to an admin key"
+                                                        : admin_caller_failure(caller, status);
+        return;
+    }
+    report->answers[index] = ADMIN_JSON("node", admin_status_node_id(node), "address",
+                                        node->address, "metrics", metrics_json(metrics));
+    json_object_update_new(report->answers[index], events_json(events));
 }
 
 static json_t *nodes_json(struct report *report)
@@ -76,18 +82,12 @@ static json_t *nodes_json(struct report *report)
     admin_caller_on_denied(NULL); /* A viewer's key still gets the status. */
     admin_ask_each(&report->status.cluster, report->status.count, ask_node, report);
     for (size_t i = 0; i < report->status.count; i++) {
-        const struct admin_status_node *node = &report->status.nodes[i];
-        Torc__Wire__Diagnostics *answer = report->answers[i];
-        if (answer == NULL) {
-            json_array_append_new(report->missing, json_sprintf("the node at %s %s", node->address,
-                                                                report->failures[i]));
-            continue;
-        }
-        json_t *json = ADMIN_JSON("node", admin_status_node_id(node), "address", node->address,
-                                  "metrics", metrics_json(answer->metrics));
-        json_object_update_new(json, events_json(answer->events));
-        json_array_append_new(nodes, json);
-        torc__wire__diagnostics__free_unpacked(answer, NULL);
+        if (report->answers[i] != NULL)
+            json_array_append_new(nodes, report->answers[i]);
+        else
+            json_array_append_new(report->missing,
+                                  json_sprintf("the node at %s %s", report->status.nodes[i].address,
+                                               report->failures[i]));
     }
     return nodes;
 }

@@ -4,22 +4,20 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "ring/balancer/settings.h"
-#include "ring/cluster/balancing_codec.h"
 
 struct state {
     const char *code, *text;
-    const Torc__Wire__BalancerStatus *told; /* NULL: the leader has told nothing. */
+    const struct admin_balancer_report *told; /* NULL: the leader has told nothing. */
 };
 
 static struct state state_of(const struct admin_status *status, enum cluster_auto_mode mode)
 {
-    const Torc__Wire__StatusReply *judge =
-        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
+    const struct admin_node_report *judge = admin_status_judge(status);
     if (mode == CLUSTER_AUTO_OFF)
         return (struct state){"off", "it is off", NULL};
     if (judge == NULL)
         return (struct state){"unknown", "it waits until shard 0 has a leader that answers", NULL};
-    const Torc__Wire__BalancerStatus *told = judge->balancer;
+    const struct admin_balancer_report *told = judge->balancer;
     if (told == NULL)
         return (struct state){"unknown", "it waits for the reports of the nodes", NULL};
     return (struct state){told->state, told->text, told};
@@ -51,12 +49,11 @@ void admin_balancer_print(const struct admin_status *status, FILE *out)
         admin_print(out, "%s\n", text.text);
 }
 
-static json_t *recommendation_json(const Torc__Wire__BalancerStatus *told)
+static json_t *recommendation_json(const struct admin_balancer_report *told)
 {
-    if (told == NULL || told->recommendation == NULL)
-        return json_null();
-    struct cluster_decision decision = cluster_decision_read(told->recommendation);
-    return admin_recommendation_json(&decision);
+    return told == NULL || told->recommendation == NULL
+               ? json_null()
+               : admin_recommendation_json(told->recommendation);
 }
 
 json_t *admin_balancer_settings_json(const struct cluster_balancing *balancing)

@@ -3,17 +3,17 @@
 #include "admin/client/map.h"
 
 static enum cluster_liveness liveness_of(const struct admin_status *status,
-                                         const Torc__Wire__StatusReply *judge, uint32_t id)
+                                         const struct admin_node_report *judge, uint32_t id)
 {
-    const Torc__Wire__StatusReply *reply = admin_status_reply(status, id);
+    const struct admin_node_report *report = admin_status_report(status, id);
     /* A node that has just started is heard in a moment, and a damaged one rebuilds its replicas itself. */
     bool returns =
-        reply != NULL && (reply->uptime_ms <= ADMIN_STARTED_MS || reply->trouble[0] != '\0');
-    uint64_t unheard_ms = admin_status_unheard_ms(judge, id);
+        report != NULL && (report->uptime_ms <= ADMIN_STARTED_MS || report->trouble[0] != '\0');
+    uint64_t unheard_ms = admin_report_unheard_ms(judge, id);
     bool is_overdue = judge->replace_after_ms != 0 && unheard_ms >= judge->replace_after_ms;
     if (unheard_ms != 0)
         return is_overdue && !returns ? CLUSTER_DEAD : CLUSTER_SILENT;
-    return reply != NULL && reply->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
+    return report != NULL && report->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
 }
 
 static struct admin_blocked blocked_on(const struct cluster_spread *spread,
@@ -38,8 +38,7 @@ static struct admin_blocked blocked_on(const struct cluster_spread *spread,
 bool admin_blocked_liveness(const struct admin_status *status, const struct cluster_map *map,
                             enum cluster_liveness ret_liveness[CLUSTER_MAP_NODES_MAX])
 {
-    const Torc__Wire__StatusReply *judge =
-        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
+    const struct admin_node_report *judge = admin_status_judge(status);
     if (judge == NULL)
         return false;
     for (uint32_t i = 0; i < map->node_count; i++)

@@ -15,7 +15,6 @@ struct sum { /* One kind of failures of one shard, over all routers. */
 
 struct shard {
     uint32_t id, leader_node;
-    bool is_settled;
     struct sum sums[MONITOR_FAILURE_COUNT];
 };
 
@@ -38,45 +37,40 @@ static void shard_add(struct shards *shards, const struct admin_status *status, 
 {
     if (shard_find(shards, id) != NULL)
         return;
-    const struct admin_leader leader = admin_status_leader(status, id);
-    if (leader.replica == NULL)
+    const struct admin_shard seen = admin_status_shard(status, id);
+    if (seen.leader == NULL)
         return;
     struct shard *list = realloc(shards->list, (shards->count + 1) * sizeof(*list));
     TORC_ASSERT(list != NULL);
     shards->list = list;
-    list[shards->count++] = (struct shard){
-        .id = id, .leader_node = leader.node, .is_settled = !leader.replica->is_new_leader};
+    list[shards->count++] = (struct shard){.id = id, .leader_node = seen.leader_node};
 }
 
-static bool is_settled(const void *shards, uint32_t id)
+static bool is_settled(const void *status, uint32_t id)
 {
-    const struct shard *shard = shard_find(shards, id);
-    return shard != NULL && shard->is_settled;
+    const struct admin_replica_report *leader = admin_status_shard(status, id).leader;
+    return leader != NULL && !leader->is_new_leader;
 }
 
 /* Returns whether a shard serves that the router does not reach. A router that serves nothing is in no sum. */
 static bool sums_add(struct shards *shards, const struct admin_status *status,
                      const struct admin_router *router)
 {
-    const Torc__Wire__RouterReport *report = router->report;
+    const struct admin_router_report *report = router->report;
     bool misses_shard = false;
-    for (size_t i = 0; i < report->n_failures; i++)
-        shard_add(shards, status, report->failures[i]->group);
-    for (size_t i = 0; i < report->n_failures; i++) {
-        const Torc__Wire__ShardFailures *failures = report->failures[i];
-        struct shard *shard = shard_find(shards, failures->group);
-        enum monitor_failure kind =
-            monitor_failure_judge(report, i, (struct monitor_leaders){is_settled, shards});
-        misses_shard |= kind == MONITOR_FAILURE_UNREACHABLE;
+    for (size_t i = 0; i < report->failure_count; i++) {
+        const struct admin_failing failing =
+            admin_router_failing(router, i, &(struct monitor_leaders){is_settled, status});
+        shard_add(shards, status, failing.group);
+        struct shard *shard = shard_find(shards, failing.group);
+        misses_shard |= failing.kind == MONITOR_FAILURE_UNREACHABLE;
         if (shard == NULL || report->serves_nothing)
             continue;
-        struct sum *sum = &shard->sums[kind];
-        uint32_t seconds =
-            failures->unanswered_s > 0 ? failures->unanswered_s : failures->failing_s;
+        struct sum *sum = &shard->sums[failing.kind];
         sum->first = sum->routers++ == 0 ? router : sum->first;
-        sum->reads += failures->reads;
-        sum->writes += failures->writes;
-        sum->seconds = seconds > sum->seconds ? seconds : sum->seconds;
+        sum->reads += failing.reads;
+        sum->writes += failing.writes;
+        sum->seconds = failing.seconds > sum->seconds ? failing.seconds : sum->seconds;
     }
     return misses_shard;
 }
@@ -85,8 +79,7 @@ static bool sums_add(struct shards *shards, const struct admin_status *status,
 
 static struct admin_text routers_text(const struct sum *sum)
 {
-    struct admin_text text = {""};
-    admin_text_add(&text, "the router at %s", sum->first->address);
+    struct admin_text text = admin_text("the router at %s", sum->first->address);
     if (sum->routers > 1)
         admin_text_add(&text, " and %zu more", sum->routers - 1);
     return text;
@@ -94,11 +87,9 @@ static struct admin_text routers_text(const struct sum *sum)
 
 static struct admin_text commands_text(const struct sum *sum)
 {
-    struct admin_text text = {""};
-    admin_text_add(&text, "%s and %s in %s", admin_counted(sum->reads, "read").text,
-                   admin_counted(sum->writes, "write").text,
-                   admin_duration(sum->seconds * UINT64_C(1000)).text);
-    return text;
+    return admin_text("%s and %s in %s", admin_counted(sum->reads, "read").text,
+                      admin_counted(sum->writes, "write").text,
+                      admin_duration(sum->seconds * UINT64_C(1000)).text);
 }
 
 static const char *timeouts_advice(const struct shard *shard, const struct admin_health *health)
@@ -154,21 +145,20 @@ static void links_judge(const struct admin_routers *routers, const struct admin_
                         struct admin_health *health)
 {
     struct sum sum = {0};
-    if (node->reply == NULL || node->reply->uptime_ms < MONITOR_NEW_LEADER_MS)
+    if (node->report == NULL || node->report->uptime_ms < MONITOR_NEW_LEADER_MS)
         return;
     for (size_t r = 0; r < routers->count; r++) {
         const struct admin_router *at = &routers->list[r];
-        for (size_t i = 0; at->state == WIRE_ROUTER_SERVING && i < at->report->n_proxied_nodes;
-             i++) {
-            if (at->report->proxied_nodes[i] == node->reply->node && sum.routers++ == 0)
+        for (size_t i = 0; at->state == WIRE_ROUTER_SERVING && i < at->report->proxied_count; i++) {
+            if (at->report->proxied_nodes[i] == node->report->node && sum.routers++ == 0)
                 sum.first = at;
         }
     }
     if (sum.first != NULL)
-        admin_health_add(health, admin_about_node(ADMIN_ROUTER_LINK_DOWN, node->reply->node),
+        admin_health_add(health, admin_about_node(ADMIN_ROUTER_LINK_DOWN, node->report->node),
                          "node %u answers %s only through other nodes: " ADMIN_ADVICE
                          "check the network and the firewall between the router and %s",
-                         node->reply->node, routers_text(&sum).text, node->address);
+                         node->report->node, routers_text(&sum).text, node->address);
 }
 
 void admin_failures_judge(const struct admin_status *status, const struct admin_routers *routers,

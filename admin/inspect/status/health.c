@@ -68,41 +68,41 @@ static bool is_known(uint32_t trouble_code)
     return trouble_code != WIRE_TROUBLE_NONE && trouble_code < WIRE_TROUBLE_COUNT;
 }
 
-static struct trouble node_trouble(const Torc__Wire__StatusReply *reply)
+static struct trouble node_trouble(const struct admin_node_report *report)
 {
-    if (is_known(reply->trouble_code))
-        return troubles[reply->trouble_code];
+    if (is_known(report->trouble_code))
+        return troubles[report->trouble_code];
     /* A node that has not opened its state reports no map. */
-    return (struct trouble){reply->map_version != 0 ? ADMIN_NODE_REMOVED : ADMIN_STATE_DAMAGED,
+    return (struct trouble){report->map_version != 0 ? ADMIN_NODE_REMOVED : ADMIN_STATE_DAMAGED,
                             true};
 }
 
-static struct trouble replica_trouble(const Torc__Wire__StatusReply *reply,
-                                      const Torc__Wire__ReplicaStatus *replica)
+static struct trouble replica_trouble(const struct admin_node_report *report,
+                                      const struct admin_replica_report *replica)
 {
     if (is_known(replica->trouble_code))
         return troubles[replica->trouble_code];
     if (replica->lost)
-        return (struct trouble){
-            replica->generation == NULL ? ADMIN_REPLICA_LOST : ADMIN_STATE_DAMAGED, true};
+        return (struct trouble){replica->has_generation ? ADMIN_STATE_DAMAGED : ADMIN_REPLICA_LOST,
+                                true};
     /* Only the troubles of the replica itself have a time. */
     if (replica->trouble_since_ms == 0)
         return troubles[replica->serving ? WIRE_TROUBLE_REFUSES_WRITES : WIRE_TROUBLE_BEING_BUILT];
-    return (struct trouble){reply->disk_full ? ADMIN_DISK_FULL : ADMIN_GROUP_DEGRADED,
-                            reply->hold != 0};
+    return (struct trouble){report->disk_full ? ADMIN_DISK_FULL : ADMIN_GROUP_DEGRADED,
+                            report->hold != 0};
 }
 
-static void replica_trouble_judge(const Torc__Wire__StatusReply *reply,
-                                  const Torc__Wire__ReplicaStatus *replica, bool is_outage,
+static void replica_trouble_judge(const struct admin_node_report *report,
+                                  const struct admin_replica_report *replica, bool is_outage,
                                   struct admin_health *health)
 {
-    const struct trouble trouble = replica_trouble(reply, replica);
-    struct admin_about about = of_replica(trouble.code, reply->node, replica->group);
+    const struct trouble trouble = replica_trouble(report, replica);
+    struct admin_about about = of_replica(trouble.code, report->node, replica->group);
     struct admin_text advice = admin_text("%s", trouble.has_advice ? ADMIN_ADVICE : "");
     if (replica->lost && !trouble.has_advice)
-        advice = admin_text("; " ADMIN_ADVICE BASE_ADVICE_REPLICA, replica->group, reply->node);
+        advice = admin_text("; " ADMIN_ADVICE BASE_ADVICE_REPLICA, replica->group, report->node);
     about.is_outage = is_outage;
-    admin_health_add(health, about, "node %u, shard %u: %s%s", reply->node, replica->group,
+    admin_health_add(health, about, "node %u, shard %u: %s%s", report->node, replica->group,
                      replica->trouble, advice.text);
 }
 
@@ -110,10 +110,10 @@ static void replica_trouble_judge(const Torc__Wire__StatusReply *reply,
 
 /* Both sides report a contradiction. If the leader does, one problem is enough, and it names the side that does not serve. */
 static void contradiction_judge(const struct admin_status *status, uint32_t node,
-                                const Torc__Wire__ReplicaStatus *replica,
+                                const struct admin_replica_report *replica,
                                 struct admin_health *health)
 {
-    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, replica->group).replica;
+    const struct admin_replica_report *leader = admin_status_shard(status, replica->group).leader;
     uint32_t other = replica->contradicted_by;
     if (leader == replica) {
         other = node;
@@ -130,10 +130,10 @@ static void contradiction_judge(const struct admin_status *status, uint32_t node
 }
 
 /* Reports vnodes of which a move has lost or changed keys, as the leader says. */
-static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_health *health)
+static void copies_judge(const struct admin_replica_report *leader, struct admin_health *health)
 {
-    for (size_t i = 0; i < leader->n_moves; i++) {
-        const Torc__Wire__MoveStatus *move = leader->moves[i];
+    for (size_t i = 0; i < leader->move_count; i++) {
+        const struct admin_move_report *move = &leader->moves[i];
         if (!move->differs)
             continue;
         admin_health_add(
@@ -166,9 +166,9 @@ static struct admin_text no_majority_help(const struct admin_status *status)
 /* Returns a node whose replica follows this member of the group, or 0. */
 static uint32_t follower_of(const struct admin_status *status, uint32_t group, uint64_t member)
 {
-    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+    for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
         if (at.replica->group == group && at.replica->leader == member)
-            return at.reply->node;
+            return at.report->node;
     }
     return 0;
 }
@@ -195,14 +195,15 @@ static bool hidden_leader_judge(const struct admin_status *status,
 }
 
 /* A group needs a leader without trouble, and for that a majority of its replicas in the map. */
-static void group_judge(const struct admin_status *status, uint32_t id, struct admin_health *health)
+static void group_judge(const struct admin_status *status, const struct admin_shard *shard,
+                        struct admin_health *health)
 {
-    const struct cluster_map_group *group = admin_map_group(status->map, id);
-    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id).replica;
+    const uint32_t id = shard->id;
+    const struct cluster_map_group *group = shard->group;
+    const struct admin_replica_report *leader = shard->leader;
     if (leader != NULL) {
         if (leader->trouble[0] != '\0')
-            replica_trouble_judge(admin_status_leader(status, id).reply, leader,
-                                  true /* is_outage */, health);
+            replica_trouble_judge(shard->leader_report, leader, true /* is_outage */, health);
         copies_judge(leader, health);
         if (leader->clock_ahead_ms > 0)
             admin_health_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
@@ -240,12 +241,8 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
 /* Says since when the other nodes have not heard the node, and when they replace its replicas. */
 static struct admin_text silence_text(const struct admin_status *status, uint32_t id)
 {
-    const Torc__Wire__StatusReply *judge =
-        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
-    if (judge == NULL)
-        return admin_text("");
-
-    uint64_t unheard_ms = admin_status_unheard_ms(judge, id);
+    const struct admin_node_report *judge = admin_status_judge(status);
+    uint64_t unheard_ms = admin_report_unheard_ms(judge, id);
     if (unheard_ms != 0 && judge->replace_after_ms > 0)
         return admin_text(
             ". It has been unreachable for %s; after %s, other nodes take its replicas if "
@@ -272,7 +269,7 @@ static bool is_new_at(const struct admin_status *status, const char *address)
 {
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        if (node->reply != NULL && node->reply->node == 0 && strcmp(node->address, address) == 0)
+        if (node->report != NULL && node->report->node == 0 && strcmp(node->address, address) == 0)
             return true;
     }
     return false;
@@ -282,13 +279,13 @@ static bool is_new_at(const struct admin_status *status, const char *address)
  * that the nodes with a map admit, such as the admin key of a profile. */
 static bool seems_new(const struct admin_status *status, const struct admin_status_node *node)
 {
-    return node->reply == NULL && status->map != NULL && node->failure == ADMIN_FAILURE_STRANGER;
+    return node->report == NULL && status->map != NULL && node->failure == ADMIN_FAILURE_STRANGER;
 }
 
 /* Whether the node runs, has no map, and is not in the place of a node of the map. */
 static bool is_newcomer(const struct admin_status *status, const struct admin_status_node *node)
 {
-    if (node->reply != NULL ? node->reply->initialised : !seems_new(status, node))
+    if (node->report != NULL ? node->report->initialised : !seems_new(status, node))
         return false;
     for (size_t i = 0; status->map != NULL && i < status->map->node_count; i++) {
         const struct cluster_map_node *known = &status->map->nodes[i];
@@ -338,22 +335,22 @@ static void disk_judge(const struct admin_status *status, const struct admin_sta
                        struct admin_health *health)
 {
 #define LARGER_DISK_HELP "`torc-admin replace %u --with %s` moves the node to a larger one"
-    const Torc__Wire__StatusReply *reply = node->reply;
-    struct admin_text free = admin_bytes(reply->disk_free_bytes);
-    struct admin_text needed = admin_bytes(reply->disk_needed_bytes);
-    if (reply->disk_full)
+    const struct admin_node_report *report = node->report;
+    struct admin_text free = admin_bytes(report->disk_free_bytes);
+    struct admin_text needed = admin_bytes(report->disk_needed_bytes);
+    if (report->disk_full)
         admin_health_add(
-            health, admin_about_node(ADMIN_DISK_FULL, reply->node),
+            health, admin_about_node(ADMIN_DISK_FULL, report->node),
             "the disk of node %u at %s is full: %s are free and it needs %s; " ADMIN_ADVICE
             "delete keys or free space before other disks are full too. " LARGER_DISK_HELP,
-            reply->node, node->address, free.text, needed.text, reply->node,
+            report->node, node->address, free.text, needed.text, report->node,
             replacement_of(status));
-    else if (reply->disk_free_bytes / 2 < reply->disk_needed_bytes)
+    else if (report->disk_free_bytes / 2 < report->disk_needed_bytes)
         admin_health_add(
-            health, admin_about_node(ADMIN_DISK_LOW, reply->node),
+            health, admin_about_node(ADMIN_DISK_LOW, report->node),
             "the disk of node %u at %s is nearly full: %s are free, and with less than %s "
             "it counts as full; " ADMIN_ADVICE "free space, or enlarge the disk. " LARGER_DISK_HELP,
-            reply->node, node->address, free.text, needed.text, reply->node,
+            report->node, node->address, free.text, needed.text, report->node,
             replacement_of(status));
 #undef LARGER_DISK_HELP
 }
@@ -364,12 +361,11 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
                           struct admin_health *health)
 {
 #define MAPLESS "node %u at %s has no map"
-    const ProtobufCBinaryData storage = node->reply->storage;
-    const uint32_t id = node->reply->node;
+    const uint32_t id = node->report->node;
     const struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, id);
     const struct cluster_map_node *known = admin_map_node(status->map, id);
-    bool is_same = known != NULL && storage.len == WIRE_ID_SIZE &&
-                   memcmp(known->storage.bytes, storage.data, storage.len) == 0;
+    bool is_same =
+        known != NULL && memcmp(&known->storage, &node->report->storage, WIRE_ID_SIZE) == 0;
     if (status->map == NULL)
         admin_health_add(health, about, MAPLESS ". " ADMIN_ADVICE ADMIN_MAPLESS_HELP, id,
                          node->address);
@@ -408,8 +404,8 @@ static void numberless_judge(const struct admin_status *status,
 {
     char host[CLUSTER_HOST_SIZE];
     struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, ADMIN_NO_NODE);
-    about.machine = node->reply != NULL && admin_names_is_plain(node->reply->host)
-                        ? node->reply->host
+    about.machine = node->report != NULL && admin_names_is_plain(node->report->host)
+                        ? node->report->host
                         : net_address_host(node->address, host);
     if (status->map == NULL)
         admin_health_add(health, about,
@@ -419,7 +415,7 @@ static void numberless_judge(const struct admin_status *status,
                          node->address, admin_advice_init().text);
     else if (node->id == 0 || state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
         admin_health_add(health, about, "the node at %s %s new: " ADMIN_ADVICE "%s", node->address,
-                         node->reply != NULL ? "is" : "does not admit this key, so it is probably",
+                         node->report != NULL ? "is" : "does not admit this key, so it is probably",
                          newcomer_help(status, node->address).text);
 }
 
@@ -521,7 +517,7 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
         down_judge(status, node, health);
 }
 
-static void slowness_judge(const Torc__Wire__StatusReply *reply, struct admin_health *health)
+static void slowness_judge(const struct admin_node_report *report, struct admin_health *health)
 {
     static const struct {
         const char *name, *work, *part;
@@ -533,115 +529,116 @@ static void slowness_judge(const Torc__Wire__StatusReply *reply, struct admin_he
         {"cpu", "a wait for the CPU", "its CPU quota, swapping, and pauses of its machine"},
     };
     for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
-        if (strcmp(reply->slow_cause, causes[i].name) != 0)
+        if (strcmp(report->slow_cause, causes[i].name) != 0)
             continue;
-        admin_health_add(health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
+        admin_health_add(health, admin_about_node(ADMIN_NODE_SLOW, report->node),
                          "node %u is slow, and lets others lead: %s takes %u ms; " ADMIN_ADVICE
                          "check %s, or drain the node with `torc-admin node drain %u` "
                          "(docs/run/repair.md#a-slow-disk-or-link)",
-                         reply->node, causes[i].work, reply->slow_wait_ms, causes[i].part,
-                         reply->node);
+                         report->node, causes[i].work, report->slow_wait_ms, causes[i].part,
+                         report->node);
         return;
     }
     admin_health_add(
-        health, admin_about_node(ADMIN_NODE_SLOW, reply->node),
+        health, admin_about_node(ADMIN_NODE_SLOW, report->node),
         "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
         "(docs/run/repair.md#a-slow-disk-or-link)",
-        reply->node, reply->disk_ms, reply->link_ms);
+        report->node, report->disk_ms, report->link_ms);
 }
 
 /* Reports links that carry heartbeats, and yet lose other messages. */
-static void proxies_judge(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
+static void proxies_judge(const struct admin_status *status, const struct admin_node_report *report,
                           struct admin_health *health)
 {
-    for (size_t i = 0; i < reply->n_proxied_nodes; i++) {
-        const Torc__Wire__StatusReply *peer = admin_status_reply(status, reply->proxied_nodes[i]);
+    for (size_t i = 0; i < report->proxied_count; i++) {
+        const struct admin_node_report *peer =
+            admin_status_report(status, report->proxied_nodes[i]);
         if (peer != NULL && peer->uptime_ms > ADMIN_STARTED_MS &&
-            admin_status_silence(reply, peer->node) == NULL &&
-            admin_status_silence(peer, reply->node) == NULL)
+            admin_report_silence(report, peer->node) == NULL &&
+            admin_report_silence(peer, report->node) == NULL)
             admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
                              "node %u reaches node %u only through other nodes: " ADMIN_ADVICE
                              "check the network between them, and its MTU",
-                             reply->node, peer->node);
+                             report->node, peer->node);
     }
 }
 
 /* Reports what the node has measured about itself and its peers. */
-static void measures_judge(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
-                           struct admin_health *health)
+static void measures_judge(const struct admin_status *status,
+                           const struct admin_node_report *report, struct admin_health *health)
 {
     struct admin_rebuilds rebuilds = {0};
-    admin_rebuilds_add(&rebuilds, reply);
+    admin_rebuilds_add(&rebuilds, report);
     if (rebuilds.count > 0 && rebuilds.missing_bytes > 0)
-        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node),
+        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, report->node),
                          "node %u is %s. " ADMIN_ADVICE
                          "Free space there, or choose another node with `torc-admin replica "
                          "replace SHARD %u --to NODE`",
-                         reply->node, admin_rebuilds_text(&rebuilds).text, reply->node);
+                         report->node, admin_rebuilds_text(&rebuilds).text, report->node);
     else if (rebuilds.count > 0)
-        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, reply->node), "node %u is %s",
-                         reply->node, admin_rebuilds_text(&rebuilds).text);
-    for (size_t i = 0; i < reply->n_replicas; i++) {
-        if (reply->replicas[i]->count_differs)
+        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, report->node),
+                         "node %u is %s", report->node, admin_rebuilds_text(&rebuilds).text);
+    for (size_t i = 0; i < report->replica_count; i++) {
+        if (report->replicas[i].count_differs)
             admin_health_add(
-                health, of_replica(ADMIN_REPLICA_DIFFERS, reply->node, reply->replicas[i]->group),
+                health, of_replica(ADMIN_REPLICA_DIFFERS, report->node, report->replicas[i].group),
                 "shard %u has other rows on node %u than on its leader, so one of the two "
                 "has lost keys: " ADMIN_ADVICE "run `torc-admin verify` "
                 "(docs/run/upgrading.md#missing-keys-from-earlier-versions)",
-                reply->replicas[i]->group, reply->node);
+                report->replicas[i].group, report->node);
     }
-    if (reply->refuses_requesters)
+    if (report->refuses_requesters)
         admin_health_add(
-            health, admin_about_node(ADMIN_REQUESTERS_REFUSED, reply->node),
+            health, admin_about_node(ADMIN_REQUESTERS_REFUSED, report->node),
             "node %u refuses further routers and libtorc programs: it serves %u; " ADMIN_ADVICE
             "stop some, "
             "or let programs share a router (docs/use/limits.md#the-cluster)",
-            reply->node, reply->requesters);
-    if (admin_status_counter(reply, "state_calls_unseen") != 0)
+            report->node, report->requesters);
+    if (report->state_calls_unseen != 0)
         admin_health_add(
-            health, admin_about_node(ADMIN_STATE_CALLS_UNSEEN, reply->node),
+            health, admin_about_node(ADMIN_STATE_CALLS_UNSEEN, report->node),
             "node %u does not see the calls of its RocksDB, so it cannot pace writes: " ADMIN_ADVICE
             "run it with a supported version of RocksDB",
-            reply->node);
-    if (reply->slow)
-        slowness_judge(reply, health);
-    if (reply->no_time[0] != '\0' && reply->uptime_ms <= ADMIN_STARTED_MS)
-        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
+            report->node);
+    if (report->slow)
+        slowness_judge(report, health);
+    if (report->no_time[0] != '\0' && report->uptime_ms <= ADMIN_STARTED_MS)
+        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, report->node),
                          "node %u sets no expiry: %s. " ADMIN_ADVICE
                          "It has only just started, so look again in a few seconds",
-                         reply->node, reply->no_time);
-    else if (reply->no_time[0] != '\0')
-        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, reply->node),
-                         "node %u sets no expiry: %s (docs/run/repair.md)", reply->node,
-                         reply->no_time);
-    uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
-                                                   : (uint64_t)reply->clock_ahead_ms;
+                         report->node, report->no_time);
+    else if (report->no_time[0] != '\0')
+        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, report->node),
+                         "node %u sets no expiry: %s (docs/run/repair.md)", report->node,
+                         report->no_time);
+    uint64_t offset_ms = report->clock_ahead_ms < 0 ? -(uint64_t)report->clock_ahead_ms
+                                                    : (uint64_t)report->clock_ahead_ms;
     if (offset_ms > CLOCK_OFFSET_MS_MAX)
-        admin_health_add(health, admin_about_node(ADMIN_CLOCK_WRONG, reply->node),
+        admin_health_add(health, admin_about_node(ADMIN_CLOCK_WRONG, report->node),
                          "the clock of node %u is %s %s the others (docs/run/repair.md)",
-                         reply->node, admin_duration(offset_ms).text,
-                         reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
-    for (size_t i = 0; i < reply->n_silent_peers; i++) {
-        const Torc__Wire__SilentPeer *silent = reply->silent_peers[i];
-        const Torc__Wire__StatusReply *peer = admin_status_up(status, silent->node);
+                         report->node, admin_duration(offset_ms).text,
+                         report->clock_ahead_ms < 0 ? "behind" : "ahead of");
+    for (size_t i = 0; i < report->silent_count; i++) {
+        const struct admin_silence *silent = &report->silent_peers[i];
+        const struct admin_node_report *peer = admin_status_up(status, silent->node);
         if (peer != NULL && peer->uptime_ms > ADMIN_STARTED_MS)
             admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
                              "node %u has not heard node %u for %s, though both run: " ADMIN_ADVICE
                              "check the "
                              "network between them, and that node %u finds node %u at its address",
-                             reply->node, peer->node, admin_duration(silent->silent_ms).text,
-                             peer->node, reply->node);
+                             report->node, peer->node, admin_duration(silent->silent_ms).text,
+                             peer->node, report->node);
     }
 }
 
 /* A replica that is rebuilt or has other trouble is reported for that reason. */
 static void lag_judge(const struct admin_status *status, uint32_t node,
-                      const Torc__Wire__ReplicaStatus *replica, struct admin_health *health)
+                      const struct admin_replica_report *replica, struct admin_health *health)
 {
     if (replica->trouble[0] != '\0' || replica->rebuild != NULL)
         return;
     const struct admin_lag lag =
-        admin_lag_of(admin_status_leader(status, replica->group).replica, replica->replica);
+        admin_lag_of(admin_status_shard(status, replica->group).leader, replica->replica);
     if (lag.is_behind)
         admin_health_add(health, of_replica(ADMIN_REPLICA_BEHIND, node, replica->group),
                          "node %u needs about %s to catch up with shard %u, and writes would wait "
@@ -660,7 +657,7 @@ static bool presence_judge(const struct admin_status *status, const struct admin
         return false; /* births_judge reports this node. */
     if (admin_machines_is_stray(status, node))
         return false; /* admin_notes_add reports this address. */
-    if (id == 0 && (node->reply != NULL || seems_new(status, node))) {
+    if (id == 0 && (node->report != NULL || seems_new(status, node))) {
         numberless_judge(status, node, health);
         return false;
     }
@@ -670,35 +667,35 @@ static bool presence_judge(const struct admin_status *status, const struct admin
                          "node %u%s gives its replicas up, and still has %u; " ADMIN_ADVICE
                          "`torc-admin node drain %u` "
                          "follows that, and says what blocks it",
-                         id, node->reply == NULL ? ", which is unreachable," : "",
+                         id, node->report == NULL ? ", which is unreachable," : "",
                          admin_map_replicas_on(status->map, id), id);
-    if (node->reply == NULL && id != 0) {
+    if (node->report == NULL && id != 0) {
         silent_judge(status, node, health);
         return false;
     }
-    if (node->reply == NULL) {
+    if (node->report == NULL) {
         admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE),
                          "the node at %s %s", node->address, node->reason);
         return false;
     }
-    if (!node->reply->initialised)
+    if (!node->report->initialised)
         mapless_judge(status, node, health);
-    const struct trouble trouble = node_trouble(node->reply);
-    if (node->reply->trouble[0] != '\0')
+    const struct trouble trouble = node_trouble(node->report);
+    if (node->report->trouble[0] != '\0')
         admin_health_add(health, admin_about_node(trouble.code, id), "node %u at %s: %s%s", id,
-                         node->address, node->reply->trouble,
+                         node->address, node->report->trouble,
                          trouble.has_advice ? ADMIN_ADVICE : "");
     disk_judge(status, node, health);
     return true;
 }
 
 /* Whether another problem covers the replica's trouble, or the trouble is only that the shard is new. */
-static bool is_left_out(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
-                        const Torc__Wire__ReplicaStatus *replica)
+static bool is_left_out(const struct admin_status *status, const struct admin_node_report *report,
+                        const struct admin_replica_report *replica)
 {
     if (replica->rebuild != NULL || admin_status_is_leader(status, replica))
         return true;
-    return replica_trouble(reply, replica).code == ADMIN_GROUP_DEGRADED &&
+    return replica_trouble(report, replica).code == ADMIN_GROUP_DEGRADED &&
            (replica->contradicted_by != 0 ||
             admin_redundancy_group_starts(status, replica->group) ||
             (replica->decided == 0 && admin_redundancy_group_is_empty(status, replica->group)));
@@ -710,15 +707,15 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     const uint32_t id = admin_status_node_id(node);
     if (!presence_judge(status, node, health))
         return;
-    measures_judge(status, node->reply, health);
-    proxies_judge(status, node->reply, health);
-    for (size_t i = 0; i < node->reply->n_replicas; i++) {
-        const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
+    measures_judge(status, node->report, health);
+    proxies_judge(status, node->report, health);
+    for (size_t i = 0; i < node->report->replica_count; i++) {
+        const struct admin_replica_report *replica = &node->report->replicas[i];
         if (replica->contradicted_by != 0)
             contradiction_judge(status, id, replica, health);
         lag_judge(status, id, replica, health);
-        if (replica->trouble[0] != '\0' && !is_left_out(status, node->reply, replica))
-            replica_trouble_judge(node->reply, replica, false /* is_outage */, health);
+        if (replica->trouble[0] != '\0' && !is_left_out(status, node->report, replica))
+            replica_trouble_judge(node->report, replica, false /* is_outage */, health);
     }
 }
 
@@ -731,9 +728,8 @@ static void births_judge(const struct admin_status *status, struct admin_health 
 
 static void groups_judge(const struct admin_status *status, struct admin_health *health)
 {
-    uint32_t group_max = admin_status_group_max(status);
-    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group))
-        group_judge(status, group, health);
+    for (struct admin_shard shard = {0}; admin_status_visit_shard(status, &shard);)
+        group_judge(status, &shard, health);
 }
 
 /* Reports shards whose new replicas do not vote yet. Between two steps of a rebuild no node reports
@@ -818,8 +814,8 @@ static void loading_judge(const struct admin_status *status, struct admin_health
 
 static void users_judge(const struct admin_status *status, struct admin_health *health)
 {
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
-        if (!at.reply->has_unguarded_users || !at.reply->refuses_users)
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (!at.report->has_unguarded_users || !at.report->refuses_users)
             continue;
         admin_health_add(health, admin_about_cluster(ADMIN_USERS_UNGUARDED),
                          "users are stored, but nodes listen without keys, so whoever reaches a "
@@ -883,8 +879,8 @@ static void unknown_judge(const struct admin_status *status, struct admin_health
 static bool is_served_by_old_nodes(const struct admin_status *status)
 {
     for (size_t i = 0; i < status->map->group_count; i++) {
-        const Torc__Wire__StatusReply *leader =
-            admin_status_leader(status, status->map->groups[i].id).reply;
+        const struct admin_node_report *leader =
+            admin_status_shard(status, status->map->groups[i].id).leader_report;
         if (leader == NULL || leader->level_max > TORC_LEVEL_SERVED)
             return false;
     }

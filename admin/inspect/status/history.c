@@ -28,19 +28,19 @@ enum {
 
 /* The recorder, the standby's loader or the follower of a Redis, as its newest report describes it. */
 struct tool {
-    const Torc__Wire__ToolReport *report; /* NULL: no node has one. */
-    uint64_t silent_ms;                   /* Without a report: the longest uptime of a node. */
+    const struct admin_tool_report *report; /* NULL: no node has one. */
+    uint64_t silent_ms;                     /* Without a report: the longest uptime of a node. */
     bool has_point;
     uint64_t lag_ms;
     char phase[TEXT_SIZE], trouble[TEXT_SIZE];
 };
 
-static struct tool tool_of(const struct admin_status *status, Torc__Wire__ToolReport__Kind kind,
+static struct tool tool_of(const struct admin_status *status, enum admin_tool kind,
                            uint64_t unix_ms)
 {
-    struct tool tool = {.report = admin_status_tool(status, kind)};
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);)
-        tool.silent_ms = base_max(tool.silent_ms, at.reply->uptime_ms);
+    struct tool tool = {.report = admin_status_tool_report(status, kind)};
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);)
+        tool.silent_ms = base_max(tool.silent_ms, at.report->uptime_ms);
     if (tool.report == NULL)
         return tool;
     tool.silent_ms = tool.report->age_ms;
@@ -79,7 +79,7 @@ static bool is_paused(const struct cluster_map *map)
 
 uint64_t admin_history_point_ms(const struct admin_status *status)
 {
-    const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, 0);
+    const struct tool tool = tool_of(status, ADMIN_TOOL_RECORDER, 0);
     return tool.has_point ? tool.report->point_ms : 0;
 }
 
@@ -92,7 +92,7 @@ struct journal {
 static struct journal fullest_journal(const struct admin_status *status)
 {
     struct journal fullest = {0};
-    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+    for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
         if (at.replica->journal_bytes > fullest.bytes && admin_status_is_leader(status, at.replica))
             fullest = (struct journal){at.replica->journal_bytes, at.replica->group};
     }
@@ -166,15 +166,15 @@ static struct promotion promotion_of(const struct admin_status *status, const st
     if (tool->report == NULL || tool->silent_ms >= SILENT_MS)
         return (struct promotion){.is_known = false};
     switch (tool->report->promotion) {
-    case TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE:
+    case ADMIN_PROMOTION_POSSIBLE:
         return promotion;
-    case TORC__WIRE__TOOL_REPORT__PROMOTION__NO_POINT:
+    case ADMIN_PROMOTION_NO_POINT:
         return (struct promotion){true, "it has no point"};
-    case TORC__WIRE__TOOL_REPORT__PROMOTION__LOADS_IMAGES:
+    case ADMIN_PROMOTION_LOADS_IMAGES:
         return (struct promotion){true, "it is loading images"};
-    case TORC__WIRE__TOOL_REPORT__PROMOTION__BETWEEN_POINTS:
+    case ADMIN_PROMOTION_BETWEEN_POINTS:
         return (struct promotion){true, "it is between two points"};
-    case TORC__WIRE__TOOL_REPORT__PROMOTION__CLOCKS_BEHIND:
+    case ADMIN_PROMOTION_CLOCKS_BEHIND:
         admin_append(promotion.obstacle, TEXT_SIZE,
                      "the clocks of the source's shards are %s ahead of its own",
                      admin_duration(tool->report->promotion_wait_ms).text);
@@ -238,15 +238,15 @@ void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
                         struct admin_screen *screen)
 {
     if (admin_map_has_history(status->map)) {
-        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
+        const struct tool tool = tool_of(status, ADMIN_TOOL_RECORDER, unix_ms);
         history_show(&tool, status->map->settings.archive, screen);
     }
     if (admin_map_is_standby(status->map)) {
-        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
+        const struct tool tool = tool_of(status, ADMIN_TOOL_STANDBY, unix_ms);
         standby_show(status, &tool, screen);
     }
     if (admin_map_follows_redis(status->map)) {
-        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
+        const struct tool tool = tool_of(status, ADMIN_TOOL_IMPORT, unix_ms);
         import_show(&tool, status->map->settings.loading, screen);
     }
 }
@@ -262,9 +262,9 @@ static json_t *printable_json(const char *text)
 
 static json_t *tool_json(const struct tool *tool)
 {
-    static const Torc__Wire__ToolReport none = TORC__WIRE__TOOL_REPORT__INIT;
+    static const struct admin_tool_report none;
     const bool is_known = tool->report != NULL;
-    const Torc__Wire__ToolReport *report = is_known ? tool->report : &none;
+    const struct admin_tool_report *report = is_known ? tool->report : &none;
     return ADMIN_JSON("point", admin_json_number(tool->has_point, report->point), "point_ms",
                       admin_json_number(tool->has_point, report->point_ms), "lag_ms",
                       admin_json_number(tool->has_point, tool->lag_ms), "report_age_ms",
@@ -278,7 +278,7 @@ static json_t *tool_json(const struct tool *tool)
 static json_t *history_json(const struct admin_status *status, uint64_t unix_ms)
 {
     const struct cluster_map_settings *settings = &status->map->settings;
-    const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
+    const struct tool tool = tool_of(status, ADMIN_TOOL_RECORDER, unix_ms);
     json_t *json = tool_json(&tool);
     ADMIN_JSON_SET(json, "archive", printable_json(settings->archive), "oldest_ms",
                    tool.has_point ? admin_json_number(true, tool.report->oldest_ms) : json_null());
@@ -297,7 +297,7 @@ static json_t *history_json(const struct admin_status *status, uint64_t unix_ms)
 
 static json_t *standby_json(const struct admin_status *status, uint64_t unix_ms)
 {
-    const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
+    const struct tool tool = tool_of(status, ADMIN_TOOL_STANDBY, unix_ms);
     json_t *json = tool_json(&tool);
     const struct promotion promotion = promotion_of(status, &tool);
     ADMIN_JSON_SET(json, "promotable",
@@ -309,7 +309,7 @@ static json_t *standby_json(const struct admin_status *status, uint64_t unix_ms)
 
 static json_t *import_json(const struct admin_status *status, uint64_t unix_ms)
 {
-    const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
+    const struct tool tool = tool_of(status, ADMIN_TOOL_IMPORT, unix_ms);
     const bool is_known = tool.report != NULL;
     return ADMIN_JSON("source", printable_json(status->map->settings.loading), "lag_bytes",
                       admin_json_number(is_known, is_known ? tool.report->lag_bytes : 0), "lag_ms",
@@ -350,7 +350,7 @@ static enum state state_of(const struct tool *tool)
         return STUCK;
     if (!tool->has_point)
         return INCOMPLETE;
-    bool is_standby = tool->report->kind == TORC__WIRE__TOOL_REPORT__KIND__STANDBY;
+    bool is_standby = tool->report->kind == ADMIN_TOOL_STANDBY;
     return is_late(tool, is_standby ? LOAD_MS : 0) ? LATE : WELL;
 }
 
@@ -374,7 +374,7 @@ static struct admin_text delay_text(const struct tool *tool)
 /* Returns whether it has added a problem. An archive that takes no points either is the recorder's problem. */
 static bool archive_judge(const struct tool *tool, const char *archive, struct admin_health *health)
 {
-    const Torc__Wire__ToolReport *report = tool->report;
+    const struct admin_tool_report *report = tool->report;
     if (report == NULL || state_of(tool) == MISSING)
         return false;
     if (report->is_damaged) {
@@ -542,17 +542,17 @@ void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,
                          struct admin_health *health)
 {
     if (admin_map_follows_redis(status->map)) {
-        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT, unix_ms);
+        const struct tool tool = tool_of(status, ADMIN_TOOL_IMPORT, unix_ms);
         import_judge(&tool, health);
     }
     if (admin_map_has_history(status->map)) {
-        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__RECORDER, unix_ms);
+        const struct tool tool = tool_of(status, ADMIN_TOOL_RECORDER, unix_ms);
         recorder_judge(&tool, status->map->settings.archive, health);
         journals_judge(status, health);
         lineage_judge(&tool, status->map, unix_ms, health);
     }
     if (admin_map_is_standby(status->map)) {
-        const struct tool tool = tool_of(status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY, unix_ms);
+        const struct tool tool = tool_of(status, ADMIN_TOOL_STANDBY, unix_ms);
         standby_judge(status, &tool, health);
         trust_note(status, &tool, health);
     }

@@ -66,7 +66,7 @@ static void facts_gather(const struct admin_target *target, const struct cluster
     facts->epoch = map->epochs[facts->vnode];
     facts->replicas = admin_map_group(map, facts->group);
     admin_status_gather(target, &status);
-    facts->leader = admin_status_leader(&status, facts->group).node;
+    facts->leader = admin_status_shard(&status, facts->group).leader_node;
     const struct cluster_map_node *node = admin_map_node(map, facts->leader);
     facts->problem = facts->leader == 0 ? "no replica leads the shard"
                      : node == NULL     ? "the leader is not in the map"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "lib/access/codec.h"
+#include "admin/client/access.h"
 #include "router/acl/user.h"
 #include "admin/client/call.h"
 #include "admin/client/keys.h"
@@ -52,8 +52,8 @@ static bool has_key_for_users(void)
 
 static const struct admin_status_node *node_with_newest_map(const struct admin_status *status)
 {
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);) {
-        if (at.reply->trouble[0] == '\0' && at.reply->map_version >= status->map->version)
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (at.report->trouble[0] == '\0' && at.report->map_version >= status->map->version)
             return at.node;
     }
     return NULL;
@@ -62,19 +62,11 @@ static const struct admin_status_node *node_with_newest_map(const struct admin_s
 /* Returns false if a later try may tell more. */
 static bool ask(const struct admin_status *status, const char *address, bool *ret_is_locked)
 {
-    Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
-    const struct admin_question question = {.address = address,
-                                            .type = WIRE_TYPE_ACCESS_REQUEST,
-                                            .body = &request.base,
-                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
-    struct wire_envelope answer;
     struct access_record record;
     access_record_init(&record, base_allocator_system());
     struct admin_caller *caller = admin_caller_new(&status->cluster);
-    enum torc_status outcome = admin_caller_ask(caller, &question, &answer);
-    bool is_current = outcome == TORC_OK && answer.payload.size > 0 &&
-                      access_record_decode(answer.payload, &record) == TORC_OK &&
-                      record.version >= status->map->access_version;
+    enum torc_status outcome = admin_access_ask_users(caller, address, &record);
+    bool is_current = outcome == TORC_OK && record.version >= status->map->access_version;
     *ret_is_locked = is_current && admin_logins_lock_all_out(&record);
     admin_caller_free(caller);
     access_record_fini(&record);

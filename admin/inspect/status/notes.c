@@ -51,8 +51,8 @@ static bool has_replicas_to_share(const struct cluster_map *map)
 static void idle_note(const struct admin_status *status, const struct cluster_map_node *node,
                       struct admin_health *health)
 {
-    const Torc__Wire__StatusReply *reply = admin_status_reply(status, node->id);
-    if (reply == NULL || !reply->initialised || node->state == CLUSTER_NODE_REMOVED ||
+    const struct admin_node_report *report = admin_status_report(status, node->id);
+    if (report == NULL || !report->initialised || node->state == CLUSTER_NODE_REMOVED ||
         admin_map_replicas_on(status->map, node->id) > 0 ||
         admin_status_order_has_node(status->map, node->id))
         return;
@@ -100,8 +100,8 @@ static void level_note(const struct admin_status *status, struct admin_health *h
     const struct cluster_map *map = status->map;
     size_t able = 0;
     for (size_t i = 0; map != NULL && i < map->node_count; i++) {
-        const Torc__Wire__StatusReply *reply = admin_status_reply(status, map->nodes[i].id);
-        able += reply != NULL && reply->level_max > map->feature_level;
+        const struct admin_node_report *report = admin_status_report(status, map->nodes[i].id);
+        able += report != NULL && report->level_max > map->feature_level;
     }
     if (able > 0 && able == map->node_count)
         admin_health_note(health,
@@ -127,11 +127,11 @@ void admin_notes_add(const struct admin_status *status, struct admin_health *hea
                               "there, remove the address from --nodes or from the seeds in "
                               "cluster.yaml: each command waits for it",
                               status->nodes[i].address, status->nodes[i].reason);
-        if (status->nodes[i].reply != NULL && status->nodes[i].proxy != 0)
+        if (status->nodes[i].report != NULL && status->nodes[i].proxy != 0)
             admin_health_note(health,
                               "node %u answers this machine only through node %u: check the "
                               "network and the firewall between here and %s",
-                              status->nodes[i].reply->node, status->nodes[i].proxy,
+                              status->nodes[i].report->node, status->nodes[i].proxy,
                               status->nodes[i].address);
     }
     const struct cluster_map *map = status->map;

@@ -48,7 +48,7 @@ static void advise_on_node(const struct admin_status *status, struct admin_order
     char name[CLUSTER_HOST_SIZE], *text = progress->text;
     admin_names_dead_machine(status, progress->subject, name);
     admin_store(text, ORDER_TEXT_SIZE, "waiting for node %u", progress->subject);
-    if (progress->is_blocked && admin_status_reply(status, progress->subject) != NULL)
+    if (progress->is_blocked && admin_status_report(status, progress->subject) != NULL)
         admin_append(text, ORDER_TEXT_SIZE,
                      ", which runs, but does not report to the leader of shard 0. Check its log, "
                      "and that the other nodes reach its address");
@@ -69,16 +69,15 @@ static bool is_copying(const struct admin_order_progress *progress)
 static void note_missing_room(const struct admin_status *status,
                               struct admin_order_progress *progress)
 {
-    for (size_t i = 0; i < status->count && !progress->lacks_room; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply == NULL)
-            continue;
+    for (struct admin_visit at = {0};
+         !progress->lacks_room && admin_status_visit_node(status, &at);) {
+        const struct admin_node_report *report = at.report;
         const uint64_t missing = progress->wait == ORDER_WAIT_VNODES
-                                     ? admin_status_counter(reply, "moves_missing_bytes")
-                                     : admin_status_counter(reply, "rebuilds_missing_bytes");
+                                     ? report->moves_missing_bytes
+                                     : report->rebuilds_missing_bytes;
         progress->lacks_room = missing > 0;
         if (progress->lacks_room)
-            ADMIN_APPEND(progress->text, ", and the disk of node %u lacks %s of room", reply->node,
+            ADMIN_APPEND(progress->text, ", and the disk of node %u lacks %s of room", report->node,
                          admin_bytes(missing).text);
     }
 }
@@ -96,10 +95,9 @@ void admin_status_order_progress(const struct admin_status *status,
                                  const struct cluster_order *order,
                                  struct admin_order_progress *ret_progress)
 {
-    const Torc__Wire__StatusReply *leader =
-        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
+    const struct admin_node_report *leader = admin_status_judge(status);
     const bool is_led = leader != NULL;
-    const Torc__Wire__OrderStatus *told = is_led ? leader->order : NULL;
+    const struct admin_order_report *told = is_led ? leader->order : NULL;
     if (told == NULL || told->number != order->number) {
         *ret_progress = (struct admin_order_progress){.is_blocked = !is_led};
         set_texts(ret_progress, cluster_step_name(order->step), "unknown",

@@ -39,62 +39,62 @@ static const char *role_name(uint32_t role)
 
 static void node_row(const struct admin_status_node *node, struct admin_table *table)
 {
-    const Torc__Wire__StatusReply *reply = node->reply;
-    if (reply == NULL) {
+    const struct admin_node_report *report = node->report;
+    if (report == NULL) {
         admin_table_row(table, "%s\t%s\t%s", node->id == 0 ? "?" : admin_text("%u", node->id).text,
                         node->address, node->reason);
         return;
     }
-    if (reply->node == 0) {
+    if (report->node == 0) {
         admin_table_row(table, "-\t%s\tis new, and has no number yet", node->address);
         return;
     }
     /* A node that takes part in nothing may not report its disk. */
-    bool disk_known = reply->disk_needed_bytes > 0;
-    admin_table_row(table, "%u\t%s\t%s\t%s\t%u\t%" PRIu64 "\t%s\t%s\t%s\t%s", reply->node,
-                    node->address, admin_duration(reply->uptime_ms).text,
-                    admin_bytes(reply->log_bytes).text, reply->incarnation, reply->map_version,
-                    admin_id_text(reply->storage.data, reply->storage.len).text,
-                    disk_known ? admin_bytes(reply->disk_free_bytes).text : "-",
-                    disk_known ? admin_bytes(reply->disk_needed_bytes).text : "-",
-                    reply->initialised ? "" : "no map yet");
+    bool disk_known = report->disk_needed_bytes > 0;
+    admin_table_row(
+        table, "%u\t%s\t%s\t%s\t%u\t%" PRIu64 "\t%s\t%s\t%s\t%s", report->node, node->address,
+        admin_duration(report->uptime_ms).text, admin_bytes(report->log_bytes).text,
+        report->incarnation, report->map_version,
+        admin_id_text(report->storage.bytes, report->has_storage ? WIRE_ID_SIZE : 0).text,
+        disk_known ? admin_bytes(report->disk_free_bytes).text : "-",
+        disk_known ? admin_bytes(report->disk_needed_bytes).text : "-",
+        report->initialised ? "" : "no map yet");
 }
 
-static void memory_print(const Torc__Wire__StatusReply *reply, FILE *out)
+static void memory_print(const struct admin_node_report *report, FILE *out)
 {
-    if (reply == NULL || reply->node == 0 || admin_status_counter(reply, "memory_budget") == 0)
+    if (report == NULL || report->node == 0 || report->memory_budget == 0)
         return;
-    uint64_t resident_bytes = admin_status_counter(reply, "memory_resident");
-    fprintf(out, "memory of node %u: %s resident, of a budget of %s\n", reply->node,
-            resident_bytes == 0 ? "?" : admin_bytes(resident_bytes).text,
-            admin_bytes(admin_status_counter(reply, "memory_budget")).text);
+    fprintf(out, "memory of node %u: %s resident, of a budget of %s\n", report->node,
+            report->memory_resident == 0 ? "?" : admin_bytes(report->memory_resident).text,
+            admin_bytes(report->memory_budget).text);
 }
 
 /* Prints how far the background read of the node's files has come. */
-static void scrub_print(const Torc__Wire__StatusReply *reply, FILE *out)
+static void scrub_print(const struct admin_node_report *report, FILE *out)
 {
-    if (reply == NULL || reply->node == 0 || reply->scrub_interval_ms == 0)
+    if (report == NULL || report->node == 0 || report->scrub_interval_ms == 0)
         return;
-    fprintf(out, "files of node %u last read in full: %s", reply->node,
-            admin_date(reply->scrubbed_ms, "not yet").text);
-    if (reply->scrub_left_bytes > 0)
-        fprintf(out, "; %s left to read now", admin_bytes(reply->scrub_left_bytes).text);
+    fprintf(out, "files of node %u last read in full: %s", report->node,
+            admin_date(report->scrubbed_ms, "not yet").text);
+    if (report->scrub_left_bytes > 0)
+        fprintf(out, "; %s left to read now", admin_bytes(report->scrub_left_bytes).text);
     fputc('\n', out);
 }
 
-static void replica_row(const Torc__Wire__StatusReply *reply,
-                        const Torc__Wire__ReplicaStatus *replica,
-                        const Torc__Wire__ReplicaStatus *leader, struct admin_table *table)
+static void replica_row(const struct admin_node_report *report,
+                        const struct admin_replica_report *replica,
+                        const struct admin_replica_report *leader, struct admin_table *table)
 {
     struct admin_text generation = {"-"};
-    if (replica->generation != NULL)
-        generation = admin_text("%" PRIu64 ".%u.%u", replica->generation->round,
-                                replica->generation->node, replica->generation->incarnation);
+    if (replica->has_generation)
+        generation = admin_text("%" PRIu64 ".%u.%u", replica->generation.round,
+                                replica->generation.node, replica->generation.incarnation);
     uint64_t top = leader == NULL ? replica->decided : leader->decided;
     uint64_t lag = top > replica->applied ? top - replica->applied : 0;
     uint64_t catch_up_ms = admin_lag_of(leader, replica->replica).catch_up_ms;
     admin_table_row(table, "%u\t%u\t%s\t%s\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t",
-                    replica->group, reply->node, role_name(replica->role), generation.text,
+                    replica->group, report->node, role_name(replica->role), generation.text,
                     replica->decided, replica->applied, lag);
     if (catch_up_ms >= 1000)
         admin_table_add(table, "catches up in %s  ", admin_duration(catch_up_ms).text);
@@ -119,19 +119,16 @@ static void missing_rows(const struct admin_status *status, uint32_t id, struct 
 /* Prints nothing if no shard has a known size. */
 static void sizes_print(const struct admin_status *status, FILE *out)
 {
-    uint32_t group_max = admin_status_group_max(status), known = 1;
-    while (known <= group_max && admin_status_size(status, known) == NULL)
-        known = admin_status_group_after(status, known);
-    if (known > group_max)
-        return;
+    struct admin_shard shard = {0};
+    do {
+        if (!admin_status_visit_shard(status, &shard))
+            return;
+    } while (shard.id == 0 || !shard.size->knows_keys);
     struct admin_table table = admin_table(">shard\t>keys\t>data (estimate)");
-    for (uint32_t group = admin_status_group_after(status, 0); group <= group_max;
-         group = admin_status_group_after(status, group)) {
-        const Torc__Wire__ReplicaStatus *size = admin_status_size(status, group);
-        admin_table_row(&table, "%u\t%s\t%s", group,
-                        size == NULL ? "?" : admin_count(size->keys).text,
-                        size == NULL || !size->knows_bytes ? "?" : admin_bytes(size->bytes).text);
-    }
+    for (shard = admin_status_shard(status, 0); admin_status_visit_shard(status, &shard);)
+        admin_table_row(&table, "%u\t%s\t%s", shard.id,
+                        shard.size->knows_keys ? admin_count(shard.size->keys).text : "?",
+                        shard.size->knows_bytes ? admin_bytes(shard.size->bytes).text : "?");
     fputc('\n', out);
     admin_table_print(&table, out);
 }
@@ -155,8 +152,8 @@ static void protocols_print(const struct cluster_map *map, FILE *out)
 
 static bool runs_version(const struct admin_status_node *node, const char *version)
 {
-    return node->reply != NULL && node->reply->node != 0 &&
-           strcmp(admin_status_version(node->reply).text, version) == 0;
+    return node->report != NULL && node->report->node != 0 &&
+           strcmp(node->report->version, version) == 0;
 }
 
 /* Prints one line for each version that the nodes run. The lines name their nodes unless all nodes that answer
@@ -165,24 +162,24 @@ static void versions_print(const struct admin_status *status, FILE *out)
 {
     size_t answering = 0;
     for (size_t i = 0; i < status->count; i++)
-        answering += status->nodes[i].reply != NULL && status->nodes[i].reply->node != 0;
+        answering += status->nodes[i].report != NULL && status->nodes[i].report->node != 0;
     for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reply == NULL)
+        if (status->nodes[i].report == NULL)
             continue;
-        struct admin_text version = admin_status_version(status->nodes[i].reply);
+        const char *version = status->nodes[i].report->version;
         size_t first = status->count, count = 0;
         for (size_t j = 0; j < status->count; j++) {
-            if (runs_version(&status->nodes[j], version.text) && count++ == 0)
+            if (runs_version(&status->nodes[j], version) && count++ == 0)
                 first = j;
         }
         if (first != i)
             continue;
-        fprintf(out, "version: %s", version.text);
+        fprintf(out, "version: %s", version);
         if (count < answering) {
             fprintf(out, " on node%s", count == 1 ? "" : "s");
             for (size_t j = first; j < status->count; j++) {
-                if (runs_version(&status->nodes[j], version.text))
-                    fprintf(out, "%s %u", j == first ? "" : ",", status->nodes[j].reply->node);
+                if (runs_version(&status->nodes[j], version))
+                    fprintf(out, "%s %u", j == first ? "" : ",", status->nodes[j].report->node);
             }
         }
         fputc('\n', out);
@@ -218,25 +215,23 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         node_row(&status->nodes[i], &table);
     admin_table_print(&table, out);
     for (size_t i = 0; i < status->count; i++)
-        memory_print(status->nodes[i].reply, out);
+        memory_print(status->nodes[i].report, out);
     for (size_t i = 0; i < status->count; i++)
-        scrub_print(status->nodes[i].reply, out);
+        scrub_print(status->nodes[i].report, out);
     versions_print(status, out);
     admin_places_print(verdict.places, out);
     admin_routers_table_print(&verdict.machines.routers, SIZE_MAX,
                               &(struct admin_screen){.out = out, .columns = SIZE_MAX});
     table = admin_table(">shard\t>node\trole\tballot\t>chosen\t>applied\t>lag\t");
     table.has_messages = true;
-    uint32_t group_max = admin_status_group_max(status);
-    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
-        const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, group).replica;
-        for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
-            if (at.replica->group == group)
-                replica_row(at.reply, at.replica, leader, &table);
+    for (struct admin_shard shard = {0}; admin_status_visit_shard(status, &shard);) {
+        for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
+            if (at.replica->group == shard.id)
+                replica_row(at.report, at.replica, shard.leader, &table);
         }
-        missing_rows(status, group, &table);
-        if (leader == NULL && admin_status_has_answer(status))
-            admin_table_row(&table, "%u\tno leader serves it", group);
+        missing_rows(status, shard.id, &table);
+        if (shard.leader == NULL && admin_status_has_answer(status))
+            admin_table_row(&table, "%u\tno leader serves it", shard.id);
     }
     fputc('\n', out);
     admin_table_print(&table, out);
@@ -264,7 +259,7 @@ void admin_status_print(const struct admin_status *status, FILE *out)
 /* For a list of counters: sets each in `json` to its field of `from`. */
 #define COUNTER_SET(field, name, ...) ADMIN_JSON_SET(json, (name), from->field);
 
-static void replica_counters_add(json_t *json, const Torc__Wire__ReplicaStatus *from)
+static void replica_counters_add(json_t *json, const struct admin_replica_report *from)
 {
     WIRE_REPLICA_COUNTERS(COUNTER_SET)
 }
@@ -274,17 +269,17 @@ static void rebuilds_add(json_t *json, const struct admin_rebuilds *from)
     ADMIN_REBUILDS_COUNTERS(COUNTER_SET)
 }
 
-static json_t *replica_json(const Torc__Wire__StatusReply *reply,
-                            const Torc__Wire__ReplicaStatus *replica,
-                            const Torc__Wire__ReplicaStatus *leader)
+static json_t *replica_json(const struct admin_node_report *report,
+                            const struct admin_replica_report *replica,
+                            const struct admin_replica_report *leader)
 {
     json_t *generation =
-        replica->generation == NULL
+        !replica->has_generation
             ? json_null()
-            : ADMIN_JSON("round", replica->generation->round, "node", replica->generation->node,
-                         "incarnation", replica->generation->incarnation);
+            : ADMIN_JSON("round", replica->generation.round, "node", replica->generation.node,
+                         "incarnation", replica->generation.incarnation);
     json_t *json =
-        ADMIN_JSON("group", replica->group, "node", reply->node, "replica", replica->replica,
+        ADMIN_JSON("group", replica->group, "node", report->node, "replica", replica->replica,
                    "role", role_name(replica->role), "serving", json_boolean(replica->serving),
                    "leader", replica->leader, "ballot", generation, "clock", replica->clock,
                    "state_hash", json_sprintf("%016" PRIx64, replica->state_hash), "trouble",
@@ -297,14 +292,14 @@ static json_t *replica_json(const Torc__Wire__StatusReply *reply,
 
 /* Adds the counters that have fields, and then those that the node sends only by name. A newer node may
  * have some that this program does not know. jansson refuses a name that is not UTF-8. */
-static void node_counters_add(json_t *json, const Torc__Wire__StatusReply *from)
+static void node_counters_add(json_t *json, const struct admin_node_report *from)
 {
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, from);
     WIRE_NODE_COUNTERS(COUNTER_SET)
     rebuilds_add(json, &rebuilds);
-    for (size_t i = 0; i < from->n_counters; i++) {
-        const Torc__Wire__Counter *counter = from->counters[i];
+    for (size_t i = 0; i < from->counter_count; i++) {
+        const struct admin_counter *counter = &from->counters[i];
         if (json_object_get(json, counter->name) == NULL)
             ADMIN_JSON_SET(json, counter->name, counter->value);
     }
@@ -312,26 +307,25 @@ static void node_counters_add(json_t *json, const Torc__Wire__StatusReply *from)
 
 static json_t *node_json(const struct admin_status_node *node)
 {
-    const Torc__Wire__StatusReply *reply = node->reply;
-    if (reply == NULL)
+    const struct admin_node_report *report = node->report;
+    if (report == NULL)
         return ADMIN_JSON("address", node->address, "answers", json_false(), "reason", node->reason,
                           "node", admin_json_number(node->id != 0, node->id));
-    json_t *json =
-        ADMIN_JSON("address", node->address, "answers", json_true(), "node", reply->node, "storage",
-                   admin_id_text(reply->storage.data, reply->storage.len).text, "incarnation",
-                   reply->incarnation, "epoch", reply->map_version, "map_version",
-                   reply->map_version, "version", admin_status_version(reply).text, "initialised",
-                   json_boolean(reply->initialised), "disk_full", json_boolean(reply->disk_full),
-                   "trouble", reply->trouble, "scrub_interval_ms", reply->scrub_interval_ms,
-                   "scrubbed_ms", reply->scrubbed_ms, "slow", json_boolean(reply->slow));
-    if (reply->node == 0)
+    json_t *json = ADMIN_JSON(
+        "address", node->address, "answers", json_true(), "node", report->node, "storage",
+        admin_id_text(report->storage.bytes, report->has_storage ? WIRE_ID_SIZE : 0).text,
+        "incarnation", report->incarnation, "epoch", report->map_version, "map_version",
+        report->map_version, "version", report->version, "initialised",
+        json_boolean(report->initialised), "disk_full", json_boolean(report->disk_full), "trouble",
+        report->trouble, "scrub_interval_ms", report->scrub_interval_ms, "scrubbed_ms",
+        report->scrubbed_ms, "slow", json_boolean(report->slow));
+    if (report->node == 0)
         ADMIN_JSON_SET(json, "node", json_null());
-    node_counters_add(json, reply);
-    static const char *const memory[] = {"memory_resident", "memory_budget"};
-    for (size_t i = 0; i < sizeof(memory) / sizeof(memory[0]); i++) {
-        if (admin_status_counter(reply, memory[i]) == 0)
-            ADMIN_JSON_SET(json, memory[i], json_null());
-    }
+    node_counters_add(json, report);
+    if (report->memory_resident == 0)
+        ADMIN_JSON_SET(json, "memory_resident", json_null());
+    if (report->memory_budget == 0)
+        ADMIN_JSON_SET(json, "memory_budget", json_null());
     return json;
 }
 
@@ -394,24 +388,21 @@ static json_t *notes_json(const struct admin_health *health)
     return list;
 }
 
-static json_t *group_json(const struct admin_status *status, uint32_t group)
+static json_t *group_json(const struct admin_status *status, const struct admin_shard *shard)
 {
-    const struct admin_leader leader = admin_status_leader(status, group);
     json_t *replicas = json_array();
-    for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
-        if (at.replica->group == group)
-            json_array_append_new(replicas, replica_json(at.reply, at.replica, leader.replica));
+    for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
+        if (at.replica->group == shard->id)
+            json_array_append_new(replicas, replica_json(at.report, at.replica, shard->leader));
     }
-    const struct cluster_map_group *mapped = admin_map_group(status->map, group);
-    const Torc__Wire__ReplicaStatus *size = admin_status_size(status, group);
-    json_t *json = ADMIN_JSON(
-        "group", group, "consensus",
-        mapped == NULL ? NULL : admin_consensus_name(mapped->consensus), "leader",
-        admin_json_number(leader.replica != NULL, leader.node), "keys",
-        size == NULL ? json_null() : json_integer((json_int_t)size->keys), "estimated_bytes",
-        size == NULL ? json_null() : admin_json_number(size->knows_bytes, size->bytes), "replicas",
-        replicas, "missing", missing_json(status, group));
-    admin_redundancy_json_add(json, status, group);
+    json_t *json =
+        ADMIN_JSON("group", shard->id, "consensus",
+                   shard->group == NULL ? NULL : admin_consensus_name(shard->group->consensus),
+                   "leader", admin_json_number(shard->leader != NULL, shard->leader_node), "keys",
+                   admin_json_number(shard->size->knows_keys, shard->size->keys), "estimated_bytes",
+                   admin_json_number(shard->size->knows_bytes, shard->size->bytes), "replicas",
+                   replicas, "missing", missing_json(status, shard->id));
+    admin_redundancy_json_add(json, status, shard->id);
     return json;
 }
 
@@ -423,9 +414,8 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
     json_t *nodes = json_array(), *groups = json_array();
     for (size_t i = 0; i < status->count; i++)
         json_array_append_new(nodes, labels_add(node_json(&status->nodes[i]), status, i));
-    uint32_t group_max = admin_status_group_max(status);
-    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group))
-        json_array_append_new(groups, group_json(status, group));
+    for (struct admin_shard shard = {0}; admin_status_visit_shard(status, &shard);)
+        json_array_append_new(groups, group_json(status, &shard));
     admin_verdict_init(&verdict, status);
     json_t *json = ADMIN_JSON(
         "cluster", admin_json_label(admin_cluster_text(status).text), "nodes", nodes, "groups",

@@ -8,11 +8,10 @@ enum { CELLS = 20 };
 
 static bool percent_of(const struct admin_status *status, uint32_t *ret_percent)
 {
-    const Torc__Wire__StatusReply *leader =
-        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
+    const struct admin_node_report *leader = admin_status_judge(status);
     if (status->map == NULL || !cluster_order_is_under_way(&status->map->order) || leader == NULL)
         return false;
-    const Torc__Wire__OrderStatus *told = leader->order;
+    const struct admin_order_report *told = leader->order;
     if (told == NULL || told->number != status->map->order.number || told->left_percent == 0 ||
         told->left_percent > 100)
         return false;

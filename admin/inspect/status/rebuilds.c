@@ -8,12 +8,12 @@
 
 enum { STALLED_MS_MIN = 3000 }; /* A shorter pause may be that of a slow disk, or of a low rate. */
 
-void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__StatusReply *reply)
+void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const struct admin_node_report *report)
 {
     double shards_left = 0, shards_per_ms = 0; /* Shards are about equal in size. */
     uint64_t after_copy_ms = 0, catch_up_ms = 0;
-    for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
-        const Torc__Wire__Rebuild *rebuild = reply->replicas[i]->rebuild;
+    for (size_t i = 0; report != NULL && i < report->replica_count; i++) {
+        const struct admin_rebuild *rebuild = report->replicas[i].rebuild;
         if (rebuild == NULL)
             continue;
         rebuilds->count++;
@@ -22,7 +22,7 @@ void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__Statu
             rebuilds->stalled_ms = rebuild->stalled_ms;
         if (rebuild->copies > rebuilds->copies) {
             rebuilds->copies = rebuild->copies;
-            rebuilds->copies_group = reply->replicas[i]->group;
+            rebuilds->copies_group = report->replicas[i].group;
         }
         if (rebuild->catches_up) {
             rebuilds->catching_up++;
@@ -31,7 +31,7 @@ void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__Statu
             continue;
         }
         after_copy_ms = base_max(after_copy_ms, rebuild->catch_up_ms);
-        if (reply->replicas[i]->group == 0 || rebuild->per_mille > 1000)
+        if (report->replicas[i].group == 0 || rebuild->per_mille > 1000)
             continue;
         shards_left += 1 - rebuild->per_mille / 1000.0;
         if (rebuild->running_ms == 0)
@@ -39,8 +39,8 @@ void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__Statu
         shards_per_ms += rebuild->per_mille / 1000.0 / (double)rebuild->running_ms;
         rebuilds->bytes_per_second += rebuild->bytes * 1000 / rebuild->running_ms;
     }
-    if (reply != NULL)
-        rebuilds->missing_bytes += admin_status_counter(reply, "rebuilds_missing_bytes");
+    if (report != NULL)
+        rebuilds->missing_bytes += report->rebuilds_missing_bytes;
     /* A replica catches up while the next one is copied, so only the last catch-up adds to the time. */
     uint64_t left_ms = shards_left > 0 ? 0 : catch_up_ms;
     if (shards_per_ms > 0)
@@ -92,12 +92,12 @@ struct admin_text admin_rebuilds_text(const struct admin_rebuilds *rebuilds)
 
 void admin_rebuilds_note_large(const struct admin_status *status, struct admin_health *health)
 {
-    const Torc__Wire__ReplicaStatus *largest = NULL;
+    const struct admin_replica_report *largest = NULL;
     uint32_t count = 0;
-    for (size_t g = 0; status->map != NULL && g < status->map->group_count; g++) {
-        const Torc__Wire__ReplicaStatus *size =
-            admin_status_size(status, status->map->groups[g].id);
-        if (size == NULL || !size->knows_bytes || size->bytes <= CLUSTER_REPAIR_SHARD_BYTES_MAX)
+    for (struct admin_shard shard = {0};
+         status->map != NULL && admin_status_visit_shard(status, &shard);) {
+        const struct admin_replica_report *size = shard.size;
+        if (!size->knows_bytes || size->bytes <= CLUSTER_REPAIR_SHARD_BYTES_MAX)
             continue;
         count++;
         if (largest == NULL || size->bytes > largest->bytes)

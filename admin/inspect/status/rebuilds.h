@@ -29,7 +29,7 @@ struct admin_rebuilds {
 };
 
 /* Adds those of a node. NULL is a no-op. */
-void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const Torc__Wire__StatusReply *reply);
+void admin_rebuilds_add(struct admin_rebuilds *rebuilds, const struct admin_node_report *report);
 
 /* Returns "copying 3 replicas at 40 MiB/s, about 20 s left", or "" if there are none. */
 struct admin_text admin_rebuilds_text(const struct admin_rebuilds *rebuilds);

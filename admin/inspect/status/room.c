@@ -76,15 +76,15 @@ static bool gets_vnodes(const struct cluster_map *map, uint32_t node)
 static void moves_note(const struct admin_view *view, struct admin_health *health)
 {
     for (uint32_t at = 0; at < view->map.node_count; at++) {
-        const Torc__Wire__StatusReply *reply = view->replies[at];
-        uint64_t missing = reply == NULL ? 0 : admin_status_counter(reply, "moves_missing_bytes");
-        if (missing > 0 && gets_vnodes(&view->map, reply->node))
+        const struct admin_node_report *report = view->reports[at];
+        uint64_t missing = report == NULL ? 0 : report->moves_missing_bytes;
+        if (missing > 0 && gets_vnodes(&view->map, report->node))
             admin_health_note(
                 health,
                 "moves between shards wait: %s of room are missing on the disk of node %u, beside "
                 "the room for the vnodes "
                 "themselves. Free space there, or run `torc-admin rebalance --cancel`",
-                admin_bytes(missing).text, reply->node);
+                admin_bytes(missing).text, report->node);
     }
 }
 

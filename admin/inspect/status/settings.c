@@ -46,7 +46,7 @@ static void add_cause(const struct admin_config_processes *processes, const stru
     for (size_t i = 0; i < processes->count; i++) {
         const struct admin_config_process *process = &processes->list[i];
         uint64_t codes = cause->codes | (process->node == problem->node ? cause->own_codes : 0);
-        const Torc__Wire__SettingReport *row =
+        const struct admin_setting_report *row =
             (codes & code) != 0 ? admin_config_row(process, cause->name) : NULL;
         if (row == NULL)
             continue;

@@ -38,9 +38,8 @@ static int served_code(const struct admin_status *status)
 {
     if (admin_level_is_old(status->map))
         return health_code(status) == ADMIN_UNAVAILABLE;
-    uint32_t group_max = admin_status_group_max(status);
-    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
-        if (!admin_status_is_led(status, group) && !admin_redundancy_group_starts(status, group))
+    for (struct admin_shard shard = {0}; admin_status_visit_shard(status, &shard);) {
+        if (shard.leader == NULL && !admin_redundancy_group_starts(status, shard.id))
             return 1;
     }
     return 0;

@@ -35,14 +35,14 @@ static const struct layout layouts[] = {{12, 8, 3}, {12, 4, 2}, {6, 3, 1}, {4, 2
 /* Appends "version 0.24.0", or "version 0.24.0 on 2, 0.23.2 on 1". */
 static void versions_add(const struct admin_status *status, struct admin_text *text)
 {
-    struct admin_text versions[VERSIONS_MAX];
+    const char *versions[VERSIONS_MAX];
     size_t nodes[VERSIONS_MAX] = {0}, count = 0;
-    for (size_t i = 0; i < status->count; i++) {
+    for (struct admin_visit visit = {0}; admin_status_visit_node(status, &visit);) {
+        const char *own = visit.report->version;
         size_t at = 0;
-        if (status->nodes[i].reply == NULL || status->nodes[i].reply->node == 0)
+        if (visit.report->node == 0)
             continue;
-        const struct admin_text own = admin_status_version(status->nodes[i].reply);
-        while (at < count && strcmp(versions[at].text, own.text) != 0)
+        while (at < count && strcmp(versions[at], own) != 0)
             at++;
         if (at == VERSIONS_MAX)
             continue;
@@ -51,7 +51,7 @@ static void versions_add(const struct admin_status *status, struct admin_text *t
         nodes[at]++;
     }
     for (size_t i = 0; i < count; i++) {
-        admin_text_add(text, "%s %s", i > 0 ? "," : "; version", versions[i].text);
+        admin_text_add(text, "%s %s", i > 0 ? "," : "; version", versions[i]);
         if (count > 1)
             admin_text_add(text, " on %zu", nodes[i]);
     }
@@ -98,21 +98,18 @@ static void shards_print(const struct admin_status *status, struct admin_screen 
     struct admin_text text = {""};
     size_t count = 0, serving = 0, starting = 0, counted = 0, measured = 0;
     uint64_t keys = 0, bytes = 0;
-    for (size_t g = 0; g < status->map->group_count; g++) {
-        const uint32_t id = status->map->groups[g].id;
-        if (id == CLUSTER_PLACEMENT_GROUP)
-            continue;
-        if (admin_redundancy_group_starts(status, id)) {
+    for (struct admin_shard shard = admin_status_shard(status, 0);
+         admin_status_visit_shard(status, &shard);) {
+        if (admin_redundancy_group_starts(status, shard.id)) {
             starting++;
             continue;
         }
-        const Torc__Wire__ReplicaStatus *size = admin_status_size(status, id);
         count++;
-        serving += admin_status_is_led(status, id);
-        counted += size != NULL;
-        measured += size != NULL && size->knows_bytes;
-        keys += size == NULL ? 0 : size->keys;
-        bytes += size != NULL && size->knows_bytes ? size->bytes : 0;
+        serving += shard.leader != NULL;
+        counted += shard.size->knows_keys;
+        measured += shard.size->knows_bytes;
+        keys += shard.size->keys;
+        bytes += shard.size->knows_bytes ? shard.size->bytes : 0;
     }
     if (starting > 0)
         admin_text_add(&text, ", %zu more starting", starting);
@@ -139,7 +136,7 @@ static void work_print(const struct admin_status *status, struct admin_screen *s
                           "running:  %s %s to move; `torc-admin move list` shows the progress",
                           admin_count(moves).text, moves == 1 ? "vnode is" : "vnodes are");
     for (size_t i = 0; i < status->count; i++)
-        admin_rebuilds_add(&rebuilds, status->nodes[i].reply);
+        admin_rebuilds_add(&rebuilds, status->nodes[i].report);
     admin_screen_item(screen, "running:  ", admin_rebuilds_text(&rebuilds).text);
     admin_screen_item(screen, "", admin_balancer_text(status).text);
 }

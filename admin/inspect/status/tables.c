@@ -32,20 +32,20 @@ static const char *zone_of(const struct admin_status *status, const struct admin
 }
 
 static void figures_add(const struct admin_status *status, struct figures *figures,
-                        const Torc__Wire__StatusReply *reply)
+                        const struct admin_node_report *report)
 {
     figures->nodes++;
-    if (reply == NULL)
+    if (report == NULL)
         return;
-    figures->up += admin_node_is_up(reply);
-    figures->replicas += reply->n_replicas;
-    for (size_t i = 0; i < reply->n_replicas; i++)
-        figures->leaders += admin_status_is_leader(status, reply->replicas[i]);
+    figures->up += admin_report_is_up(report);
+    figures->replicas += report->replica_count;
+    for (size_t i = 0; i < report->replica_count; i++)
+        figures->leaders += admin_status_is_leader(status, &report->replicas[i]);
     /* A node that takes part in nothing may not report its disk. */
-    if (reply->disk_needed_bytes > 0 && reply->disk_free_bytes < figures->free_bytes_min)
-        figures->free_bytes_min = reply->disk_free_bytes;
-    if (admin_status_counter(reply, "memory_resident") > figures->memory_max)
-        figures->memory_max = admin_status_counter(reply, "memory_resident");
+    if (report->disk_needed_bytes > 0 && report->disk_free_bytes < figures->free_bytes_min)
+        figures->free_bytes_min = report->disk_free_bytes;
+    if (report->memory_resident > figures->memory_max)
+        figures->memory_max = report->memory_resident;
 }
 
 static struct admin_text free_text(const struct figures *figures)
@@ -62,11 +62,11 @@ static struct admin_text memory_text(const struct figures *figures)
 /* Returns why the node has no figures to show, or NULL. */
 static const char *absence_of(const struct admin_status_node *node)
 {
-    return node->reply == NULL               ? node->reason
-           : node->reply->node == 0          ? "is new, and has no number yet"
-           : !node->reply->initialised       ? "has no map yet"
-           : node->reply->trouble[0] != '\0' ? "runs, but takes part in no shard"
-                                             : NULL;
+    return node->report == NULL               ? node->reason
+           : node->report->node == 0          ? "is new, and has no number yet"
+           : !node->report->initialised       ? "has no map yet"
+           : node->report->trouble[0] != '\0' ? "runs, but takes part in no shard"
+                                              : NULL;
 }
 
 static struct admin_text state_text(const struct admin_status *status,
@@ -76,7 +76,7 @@ static struct admin_text state_text(const struct admin_status *status,
     if (known != NULL && known->state != CLUSTER_NODE_ACTIVE)
         return known->state == CLUSTER_NODE_DRAINING ? admin_text("draining")
                                                      : admin_text("leaving");
-    return admin_text("up %s", admin_duration(node->reply->uptime_ms).text);
+    return admin_text("up %s", admin_duration(node->report->uptime_ms).text);
 }
 
 #define PLACE        "%-*.*s%-*.*s"
@@ -146,7 +146,7 @@ static void node_print(const struct admin_status *status, const struct row *row,
     const char *address = widths.address != 0 ? node->address : colon != NULL ? colon + 1 : "-";
     const int width = widths.address != 0 ? widths.address : PORT_WIDTH;
     struct figures figures = {.free_bytes_min = UINT64_MAX};
-    figures_add(status, &figures, node->reply);
+    figures_add(status, &figures, node->report);
     if (admin_status_node_id(node) != 0)
         id = admin_text("%u", admin_status_node_id(node));
     if (absence_of(node) != NULL)
@@ -196,7 +196,7 @@ static void each_machine_print(const struct admin_status *status, const struct r
         struct figures figures = {.free_bytes_min = UINT64_MAX};
         size = run_of(rows + at, count - at);
         for (size_t i = at; i < at + size; i++)
-            figures_add(status, &figures, rows[i].node->reply);
+            figures_add(status, &figures, rows[i].node->report);
         admin_screen_row(screen, PLACE SUM_FIGURES,
                          PLACE_CELLS(widths, rows[at].zone, rows[at].machine),
                          admin_text("%zu of %zu", figures.up, figures.nodes).text,
@@ -228,7 +228,7 @@ static size_t zones_find(const struct admin_status *status, const struct row *ro
         const size_t up_before = zone->up;
         size = run_of(rows + at, row_count - at);
         for (size_t i = at; i < at + size; i++)
-            figures_add(status, zone, rows[i].node->reply);
+            figures_add(status, zone, rows[i].node->report);
         zone->machines++;
         zone->machines_up += zone->up - up_before == size;
     }
@@ -287,7 +287,7 @@ void admin_nodes_table_print(const struct admin_machines *machines, size_t rows_
 static void router_print(const struct admin_router *router, int address_width, int zone_width,
                          struct admin_screen *screen)
 {
-    const Torc__Wire__RouterReport *report = router->report;
+    const struct admin_router_report *report = router->report;
     bool has_figures = router->state == WIRE_ROUTER_SERVING;
     struct admin_text date = admin_date(admin_router_expiry_ms(router), "");
     if (date.text[0] == '\0')

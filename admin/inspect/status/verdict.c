@@ -34,8 +34,8 @@ void admin_verdict_init(struct admin_verdict *verdict, const struct admin_status
     admin_health_judge(status, &verdict->health);
     admin_machines_find(status, &verdict->machines);
     admin_causes_find(&verdict->health, &verdict->machines, &verdict->causes);
-    for (struct admin_walk at = {0}; admin_status_next_reply(status, &at);)
-        has_unguarded_users |= at.reply->has_unguarded_users && !at.reply->refuses_users;
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);)
+        has_unguarded_users |= at.report->has_unguarded_users && !at.report->refuses_users;
     if (admin_logins_are_locked(status))
         json_array_append_new(verdict->warnings, json_string(ADMIN_LOCKOUT_WARNING));
     if (status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE)

@@ -43,16 +43,10 @@ static void notify(struct admin_caller *caller, size_t index, void *context)
     const struct check *check = notice->check;
     const struct cluster_map_node *node =
         cluster_map_find_node(&check->view->map, check->subject->nodes[index]);
-    if (node == NULL || !cluster_node_has_address(node) ||
-        (notice->withdraws && check->was_reserved[index]))
-        return;
-    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    Torc__Wire__StatusReply *reply;
-    request.reserve_stop_ms = notice->withdraws ? 0 : ADMIN_STOP_RESERVED_S * 1000;
-    request.withdraw_stop = notice->withdraws;
-    if (admin_caller_ask_status(caller, node->address, node->id, &request, ADMIN_STATUS_TIMEOUT_MS,
-                                NULL, &reply) == TORC_OK)
-        torc__wire__status_reply__free_unpacked(reply, NULL);
+    if (node != NULL && cluster_node_has_address(node) &&
+        !(notice->withdraws && check->was_reserved[index]))
+        admin_caller_reserve_stop(caller, node,
+                                  notice->withdraws ? 0 : ADMIN_STOP_RESERVED_S * 1000);
 }
 
 static void notify_all(const struct check *check, bool withdraws)
@@ -65,10 +59,10 @@ static void notify_all(const struct check *check, bool withdraws)
 static uint32_t find_unreserved(const struct check *check)
 {
     for (size_t i = 0; i < check->subject->node_count; i++) {
-        const Torc__Wire__StatusReply *reply =
+        const struct admin_node_report *report =
             admin_view_node(check->view, check->subject->nodes[i]);
-        if (reply != NULL && !reply->stop_reserved)
-            return reply->node;
+        if (report != NULL && !report->stop_reserved)
+            return report->node;
     }
     return 0;
 }
@@ -81,9 +75,9 @@ static bool reserve(struct check *check)
 {
     struct admin_stop_verdict *verdict = check->verdict;
     for (size_t i = 0; i < check->subject->node_count; i++) {
-        const Torc__Wire__StatusReply *reply =
+        const struct admin_node_report *report =
             admin_view_node(check->view, check->subject->nodes[i]);
-        check->was_reserved[i] = reply != NULL && reply->stop_reserved;
+        check->was_reserved[i] = report != NULL && report->stop_reserved;
     }
     notify_all(check, false /* withdraws */);
     judge(check);

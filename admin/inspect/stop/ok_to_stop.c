@@ -86,17 +86,14 @@ static bool names_mapless_node(const struct command *command)
 {
     char address[CLUSTER_ADDRESS_SIZE];
     const char *name = command->names[0];
-    Torc__Wire__MapReply *reply = NULL;
     if (command->name_count > 1 || strchr(name, ':') == NULL ||
         !admin_address_complete(name, strlen(name), address))
         return false;
     struct admin_caller *caller = admin_caller_new(&command->view.target.cluster);
-    bool is_mapless = admin_caller_ask_map(caller, address, 0 /* known_version */,
-                                           ADMIN_STATUS_TIMEOUT_MS, &reply) == TORC_OK &&
-                      reply->map == NULL;
-    torc__wire__map_reply__free_unpacked(reply, NULL);
+    const struct admin_origin origin =
+        admin_origin_ask(caller, address, ADMIN_STATUS_TIMEOUT_MS, NULL /* known */);
     admin_caller_free(caller);
-    return is_mapless;
+    return origin.status == TORC_OK && origin.map_version == 0;
 }
 
 static int view_open(struct command *command, const struct admin_target_options *where)

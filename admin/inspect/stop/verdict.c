@@ -22,7 +22,7 @@ struct group {
     const struct admin_view *view;
     const struct admin_stop_subject *subject;
     uint32_t id;
-    const Torc__Wire__ReplicaStatus *leader; /* NULL: there is none. */
+    const struct admin_replica_report *leader; /* NULL: there is none. */
     struct member members[MEMBERS_MAX];
     size_t count;
 };
@@ -45,16 +45,12 @@ bool admin_stop_has_node(const struct admin_stop_subject *subject, uint32_t node
     return i < subject->node_count;
 }
 
-static const Torc__Wire__ReplicaStatus *leader_of(const struct admin_view *view, uint32_t group)
-{
-    return admin_status_leader(&view->status, group).replica;
-}
-
 void admin_stop_mark(const struct admin_view *view, struct admin_stop_marks *ret_marks)
 {
     ret_marks->count = 0;
     for (uint32_t g = 0; g < view->map.group_count; g++) {
-        const Torc__Wire__ReplicaStatus *leader = leader_of(view, view->map.groups[g].id);
+        const struct admin_replica_report *leader =
+            admin_status_shard(&view->status, view->map.groups[g].id).leader;
         if (leader == NULL)
             continue;
         ret_marks->list[ret_marks->count].group = leader->group;
@@ -91,28 +87,29 @@ static struct member *member_of(struct group *group, uint64_t id, uint32_t node)
 /* The map says which replicas stay. The log says which vote, and the map learns that only later. */
 static void list_members(struct group *group, const struct cluster_map_group *mapped)
 {
-    size_t logged = group->leader == NULL ? 0 : group->leader->n_members;
+    const struct consensus_members *logged =
+        &(group->leader != NULL ? group->leader : &admin_unreported)->members;
     for (uint32_t i = 0; i < mapped->replica_count; i++) {
         const struct cluster_map_replica *replica = &mapped->replicas[i];
         struct member *member = member_of(group, replica->id, replica->node);
-        member->votes = logged == 0 && (replica->voter || mapped->order == 0);
+        member->votes = logged->count == 0 && (replica->voter || mapped->order == 0);
         member->stays = replica->fate == CLUSTER_STAYS;
     }
-    for (size_t i = 0; i < logged; i++) {
-        const Torc__Wire__Replica *replica = group->leader->members[i];
-        struct member *member = member_of(group, replica->id, replica->node);
+    for (size_t i = 0; i < logged->count; i++) {
+        const struct consensus_member *replica = &logged->list[i];
+        struct member *member = member_of(group, replica->replica, replica->node);
         if (member == NULL)
             continue;
         member->votes = replica->voter;
-        member->joins = replica->joining;
-        member->leaves = replica->leaving;
+        member->joins = replica->replica == logged->swap.joining;
+        member->leaves = replica->replica == logged->swap.leaving;
     }
 }
 
-static const Torc__Wire__ReplicaStatus *replica_of(const struct group *group,
-                                                   const struct member *member)
+static const struct admin_replica_report *replica_of(const struct group *group,
+                                                     const struct member *member)
 {
-    return admin_view_replica(
+    return admin_view_report_of(
         group->view, &(struct cluster_map_replica){.id = member->id, .node = member->node});
 }
 
@@ -120,15 +117,13 @@ static const Torc__Wire__ReplicaStatus *replica_of(const struct group *group,
  * shows that its stop takes nothing from the group. */
 static bool is_out_already(const struct group *group, const struct member *member)
 {
-    const Torc__Wire__ReplicaStatus *replica = replica_of(group, member);
-    return admin_view_is_in_trouble(group->view, member->node) ||
-           (replica != NULL && replica->lost);
+    return admin_view_is_in_trouble(group->view, member->node) || replica_of(group, member)->lost;
 }
 
 static const char *flaw_of(const struct group *group, const struct member *member, uint64_t mark)
 {
-    const Torc__Wire__StatusReply *node = admin_view_node(group->view, member->node);
-    const Torc__Wire__ReplicaStatus *replica = replica_of(group, member);
+    const struct admin_node_report *node = admin_view_node(group->view, member->node);
+    const struct admin_replica_report *replica = replica_of(group, member);
     if (is_out_already(group, member))
         return "has lost its replica, or is damaged";
     if (node == NULL)
@@ -143,7 +138,7 @@ static const char *flaw_of(const struct group *group, const struct member *membe
         return "has a nearly full disk";
     if (!member->votes)
         return NULL; /* It becomes a voter only after it has caught up. */
-    if (replica == NULL || replica->rebuild != NULL || replica->applied < mark ||
+    if (replica == &admin_unreported || replica->rebuild != NULL || replica->applied < mark ||
         replica->leader != group->leader->replica ||
         admin_lag_of(group->leader, member->id).is_behind)
         return "has not caught up";
@@ -163,10 +158,10 @@ static void find_cut_links(struct group *group)
     for (size_t i = 0; i < group->count; i++) {
         if (!counts(&group->members[i]))
             continue;
-        const Torc__Wire__StatusReply *node = admin_view_node(group->view, group->members[i].node);
+        const struct admin_node_report *node = admin_view_node(group->view, group->members[i].node);
         for (size_t j = 0; j < group->count; j++) {
             if (counts(&group->members[j]) &&
-                admin_status_silence(node, group->members[j].node) != NULL)
+                admin_report_silence(node, group->members[j].node) != NULL)
                 group->members[j].flaw = "is cut off from another node";
         }
     }
@@ -392,7 +387,8 @@ void admin_stop_judge(const struct admin_view *view, const struct admin_routers 
         .text = "each of its shards keeps a majority that has caught up"};
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         const struct cluster_map_group *mapped = &view->map.groups[g];
-        struct group group = {view, subject, mapped->id, leader_of(view, mapped->id), .count = 0};
+        struct group group = {view, subject, mapped->id,
+                              admin_status_shard(&view->status, mapped->id).leader, .count = 0};
         list_members(&group, mapped);
         ret_verdict->group_count += !judge_group(&group, marks, ret_verdict);
     }

@@ -15,6 +15,5 @@ cc_library(
         "//admin/client",
         "//lib/base",
         "//lib/base:jansson",
-        "//lib/wire:proto",
     ],
 )

@@ -6,8 +6,8 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/client/look.h"
-#include "admin/inspect/txn/ask.h"
+#include "admin/client/txns.h"
+#include "admin/client/view.h"
 #include "admin/inspect/txn/commands.h"
 #include "admin/inspect/txn/table.h"
 #include "lib/base/assert.h"
@@ -27,35 +27,33 @@ struct findings {
 static int gather(const struct admin_target_options *where, uint64_t locks_of,
                   struct findings *ret_findings)
 {
-    static struct admin_target target;
-    static struct admin_status status;
-    int code = admin_look(where, &target, &status);
+    static struct admin_view view;
+    int code = admin_view_open_to_read(&view, where);
     if (code != 0)
         return code;
-    struct admin_caller *caller = admin_caller_new(&target.cluster);
-    struct admin_txn_answer *answers = calloc(status.map->group_count, sizeof(*answers));
+    struct admin_caller *caller = admin_caller_new(&view.target.cluster);
+    struct admin_txn_answer *answers = calloc(view.status.map->group_count, sizeof(*answers));
     TORC_ASSERT(answers != NULL);
     json_t *missing = json_array();
     size_t count = 0;
     uint64_t splits = 0;
-    for (size_t i = 0; i < status.map->group_count; i++) {
-        struct admin_txn_answer answer = {.shard = status.map->groups[i].id};
+    for (size_t i = 0; i < view.status.map->group_count; i++) {
+        struct admin_txn_answer answer = {.shard = view.status.map->groups[i].id};
         if (answer.shard == 0)
             continue; /* The placement group has no keys. */
-        const char *why = admin_txn_ask(caller, &status, locks_of, &answer);
+        const char *why = admin_txn_ask(caller, &view.status, locks_of, &answer);
         if (why != NULL)
             ADMIN_JSON_APPEND(missing, "shard", answer.shard, "why", why);
         if (answer.txns == NULL)
             continue;
         answers[count++] = answer;
-        splits += answer.txns->splits;
+        splits += answer.splits;
     }
     *ret_findings = (struct findings){admin_txn_join(answers, count), missing, (json_int_t)splits};
-    for (size_t i = 0; i < count; i++)
-        torc__wire__txns__free_unpacked(answers[i].txns, NULL);
+    admin_txn_answers_free(answers, count);
     free(answers);
     admin_caller_free(caller);
-    admin_status_free(&status);
+    admin_view_close(&view);
     return 0;
 }
 

@@ -40,37 +40,19 @@ struct comparison {
     uint64_t began_ms, line_ms;
 };
 
-static void fail(struct replica *replica, enum torc_status status, const char *refusal)
-{
-    replica->status = status;
-    ADMIN_STORE(replica->refusal, "%s", refusal);
-}
-
 /* Sets the replica's status, and returns the payload of the answer. */
 static struct base_bytes ask(struct comparison *run, struct replica *replica,
-                             Torc__Wire__Backup__Step step)
+                             enum admin_verify_step step)
 {
-    Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
-    request.id = ++run->questions;
-    request.cut = run->id;
-    request.step = step;
-    request.group = run->shard;
-    request.slot = run->slot;
-    const struct admin_question question = {
-        .address = replica->address,
-        .type = WIRE_TYPE_BACKUP,
-        .body = &request.base,
-        .timeout_ms = step == TORC__WIRE__BACKUP__STEP__SUM ? SUM_TIMEOUT_MS : STEP_TIMEOUT_MS};
-    struct wire_envelope answer = {0};
-    const Torc__Wire__Result *result = NULL;
-    if (admin_caller_ask(replica->caller, &question, &answer) == TORC_OK &&
-        answer.node == replica->node)
-        result = admin_caller_result(replica->caller);
-    if (result == NULL || result->id != request.id)
-        fail(replica, TORC_TIMEOUT, "does not answer");
-    else
-        fail(replica, (enum torc_status)result->status, result->text);
-    return answer.payload;
+    const struct admin_step_question question = {
+        step,    run->shard, ++run->questions,
+        run->id, run->slot,  step == ADMIN_STEP_SUM ? SUM_TIMEOUT_MS : STEP_TIMEOUT_MS};
+    struct base_bytes payload;
+    const char *text;
+    replica->status = admin_caller_ask_step(replica->caller, replica->address, replica->node,
+                                            question, &text, &payload);
+    ADMIN_STORE(replica->refusal, "%s", text);
+    return payload;
 }
 
 /* ---- Views at one slot ---- */
@@ -79,7 +61,7 @@ static void pause_all(struct comparison *run)
 {
     for (size_t i = 0; i < run->count; i++) {
         struct replica *replica = &run->replicas[i];
-        struct base_bytes slot = ask(run, replica, TORC__WIRE__BACKUP__STEP__PAUSE);
+        struct base_bytes slot = ask(run, replica, ADMIN_STEP_PAUSE);
         if (replica->status != TORC_OK)
             continue;
         replica->status = TORC_BUSY;
@@ -93,7 +75,7 @@ static bool take_views(struct comparison *run)
 {
     /* DROP opens the connections, so that clients do not wait for that. */
     for (size_t i = 0; i < run->count; i++)
-        (void)ask(run, &run->replicas[i], TORC__WIRE__BACKUP__STEP__DROP);
+        (void)ask(run, &run->replicas[i], ADMIN_STEP_DROP);
     pause_all(run);
     struct admin_wait wait = admin_wait_for(CATCH_UP_MS, 1 /* pause_ms */);
     bool waits;
@@ -101,7 +83,7 @@ static bool take_views(struct comparison *run)
         waits = false;
         for (size_t i = 0; i < run->count; i++) {
             if (run->replicas[i].status == TORC_BUSY)
-                (void)ask(run, &run->replicas[i], TORC__WIRE__BACKUP__STEP__VIEW);
+                (void)ask(run, &run->replicas[i], ADMIN_STEP_VIEW);
             waits |= run->replicas[i].status == TORC_BUSY;
         }
     } while (waits && admin_wait_next(&wait));
@@ -133,17 +115,19 @@ static void read_views(struct comparison *run)
             struct replica *replica = &run->replicas[i];
             if (replica->status != TORC_BUSY)
                 continue;
-            struct base_bytes sums = ask(run, replica, TORC__WIRE__BACKUP__STEP__SUM);
+            struct base_bytes sums = ask(run, replica, ADMIN_STEP_SUM);
             reads |= replica->status == TORC_BUSY;
             show_progress(run, replica->node);
-            if (replica->status == TORC_OK && sums.size != run->sums_size)
-                fail(replica, TORC_MALFORMED, "gives an answer that cannot be read");
+            if (replica->status == TORC_OK && sums.size != run->sums_size) {
+                replica->status = TORC_MALFORMED;
+                ADMIN_STORE(replica->refusal, "gives an answer that cannot be read");
+            }
             if (replica->status != TORC_OK)
                 continue;
             replica->sums = malloc(sums.size);
             TORC_ASSERT(replica->sums != NULL);
             memcpy(replica->sums, sums.data, sums.size);
-            (void)ask(run, replica, TORC__WIRE__BACKUP__STEP__DROP);
+            (void)ask(run, replica, ADMIN_STEP_DROP);
         }
     }
 }
@@ -213,18 +197,18 @@ static void judge(struct comparison *run)
 /* ---- The replicas ---- */
 
 /* Returns why the node's replica has stopped for good, or NULL. */
-static const char *damage_of(const Torc__Wire__StatusReply *reply, uint32_t shard)
+static const char *damage_of(const struct admin_node_report *report, uint32_t shard)
 {
-    const Torc__Wire__ReplicaStatus *replica = admin_status_replica(reply, shard);
+    const struct admin_replica_report *replica = admin_report_replica(report, shard);
     if (replica != NULL && replica->lost)
         return replica->trouble;
-    return reply->trouble[0] == '\0' ? NULL : reply->trouble;
+    return report->trouble[0] == '\0' ? NULL : report->trouble;
 }
 
 static void add_replica(struct comparison *run, const struct admin_status *status, uint32_t id)
 {
     const struct admin_status_node *node = admin_status_answering(status, id);
-    const char *damage = node == NULL ? NULL : damage_of(node->reply, run->shard);
+    const char *damage = node == NULL ? NULL : damage_of(node->report, run->shard);
     if (node == NULL)
         leave_out(run, id, "does not answer");
     else if (damage != NULL)

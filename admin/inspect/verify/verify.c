@@ -8,9 +8,9 @@
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
-#include "admin/client/look.h"
 #include "admin/client/map.h"
 #include "admin/client/read.h"
+#include "admin/client/view.h"
 #include "admin/inspect/status/health.h"
 #include "admin/inspect/verify/rows.h"
 #include "lib/base/assert.h"
@@ -25,8 +25,9 @@ enum {
 };
 
 struct verify {
-    struct admin_target target;
-    struct admin_status statuses[2], *status; /* `status` is the newer one, and always has a map. */
+    const struct admin_target *target;
+    struct admin_status *first, second,
+        *status; /* `status` is the newer one, and always has a map. */
     struct admin_caller *caller;
     uint32_t vnode_bits, vnode_count;
     uint32_t *shards; /* Ids of the shards. */
@@ -59,15 +60,12 @@ __attribute__((format(printf, 2, 3))) static void flaw_add(struct verify *run, c
  * map. */
 static void status_renew(struct verify *run)
 {
-    struct admin_status *next = &run->statuses[run->status == &run->statuses[0]];
+    struct admin_status *next = run->status == run->first ? &run->second : run->first;
     admin_wait_delay(PAUSE_MS);
-    admin_status_discover(&run->target, next);
-    if (next->map == NULL) {
-        admin_status_free(next);
-        return;
-    }
-    admin_status_free(run->status);
-    run->status = next;
+    admin_status_discover(run->target, next);
+    admin_status_free(next->map == NULL ? next : run->status);
+    if (next->map != NULL)
+        run->status = next;
 }
 
 /* Reads keys of the shard from a token on. The leader may just have changed or be overloaded, so
@@ -89,7 +87,7 @@ static const char *keys_ask(struct verify *run, uint32_t shard, uint64_t from, u
             *ret_result = (struct wire_result){.kind = WIRE_RESULT_KEYS};
             return NULL;
         }
-        reading.address = admin_status_leader(run->status, shard).address;
+        reading.address = admin_status_shard(run->status, shard).leader_address;
         problem = reading.address == NULL ? "it has no leader"
                                           : admin_read_ask(run->caller, &reading, &answer);
         if (problem == NULL && wire_result_next(&answer, &cursor, ret_result) &&
@@ -167,26 +165,26 @@ static void vnode_judge(struct verify *run, uint32_t vnode)
 /* ---- Replicas ---- */
 
 /* Compares running hashes: replicas that have applied the same entries must have the same one. */
-static void replicas_compare(struct verify *run, const Torc__Wire__StatusReply *reply,
-                             const Torc__Wire__ReplicaStatus *replica)
+static void replicas_compare(struct verify *run, const struct admin_node_report *report,
+                             const struct admin_replica_report *replica)
 {
     if (replica->contradicted_by != 0)
         flaw_add(run, "the replicas of shard %u on nodes %u and %u have decided different entries",
-                 replica->group, reply->node, replica->contradicted_by);
-    for (struct admin_walk at = {0}; admin_status_next_replica(run->status, &at);) {
-        const Torc__Wire__ReplicaStatus *twin = at.replica;
-        if (twin->group == replica->group && at.reply->node > reply->node &&
+                 replica->group, report->node, replica->contradicted_by);
+    for (struct admin_visit at = {0}; admin_status_visit_replica(run->status, &at);) {
+        const struct admin_replica_report *twin = at.replica;
+        if (twin->group == replica->group && at.report->node > report->node &&
             twin->applied == replica->applied && twin->applied != 0 && twin->rebuild == NULL &&
             replica->rebuild == NULL && twin->state_hash != replica->state_hash)
             flaw_add(run, "the replicas of shard %u on nodes %u and %u have different states",
-                     twin->group, reply->node, at.reply->node);
+                     twin->group, report->node, at.report->node);
     }
 }
 
 static void all_replicas_compare(struct verify *run)
 {
-    for (struct admin_walk at = {0}; admin_status_next_replica(run->status, &at);)
-        replicas_compare(run, at.reply, at.replica);
+    for (struct admin_visit at = {0}; admin_status_visit_replica(run->status, &at);)
+        replicas_compare(run, at.report, at.replica);
 }
 
 static void all_rows_compare(struct verify *run)
@@ -208,7 +206,7 @@ static void *array_new(size_t count, size_t item_size)
 static void verify_begin(struct verify *run)
 {
     const struct cluster_map *map = run->status->map;
-    run->caller = admin_caller_new(&run->target.cluster);
+    run->caller = admin_caller_new(&run->target->cluster);
     run->map_version = map->version;
     run->vnode_bits = map->vnode_bits;
     run->vnode_count = admin_map_vnode_count(map);
@@ -268,6 +266,22 @@ static void result_print(const struct verify *run)
         admin_print(stdout, "WRONG: %s\n", json_string_value(json_array_get(run->flaws, i)));
 }
 
+static int verify(struct admin_view *view, char **, bool json)
+{
+    static struct verify run;
+    run = (struct verify){&view->target, &view->status, .status = &view->status};
+    verify_begin(&run);
+    cluster_verify(&run);
+    const int code = json_array_size(run.flaws) > 0;
+    if (json)
+        admin_json_print(ADMIN_JSON("keys", run.keys, "flaws", json_incref(run.flaws), "uncompared",
+                                    json_incref(run.uncompared)));
+    else
+        result_print(&run);
+    verify_end(&run);
+    return code;
+}
+
 int admin_verify_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
@@ -288,24 +302,6 @@ int admin_verify_main(int argc, char **argv)
         "  torc-admin verify\n"
         "  torc-admin verify --json | jq .flaws\n",
         0, 0};
-    static struct verify run;
-    struct admin_command_line line;
-    int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);
-    if (code >= 0)
-        return code;
-    memset(&run, 0, sizeof(run));
-    run.status = &run.statuses[0];
-    code = admin_look(&line.where, &run.target, run.status);
-    if (code != 0)
-        return code;
-    verify_begin(&run);
-    cluster_verify(&run);
-    code = json_array_size(run.flaws) > 0;
-    if (line.json)
-        admin_json_print(ADMIN_JSON("keys", run.keys, "flaws", json_incref(run.flaws), "uncompared",
-                                    json_incref(run.uncompared)));
-    else
-        result_print(&run);
-    verify_end(&run);
-    return code;
+    return admin_view_main(
+        &usage, &(struct admin_view_command){admin_view_open_to_read, .run = verify}, argc, argv);
 }

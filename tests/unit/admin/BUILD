@@ -25,12 +25,22 @@ cc_library(
     ],
 )
 
+cc_library(
+    name = "blank",
+    testonly = True,
+    hdrs = ["blank.h"],
+    deps = ["//admin/client"],
+)
+
 # The answers of three nodes, for tests that judge or print a status.
 cc_library(
     name = "three_nodes",
     testonly = True,
     hdrs = ["three_nodes.h"],
-    deps = ["//admin/client"],
+    deps = [
+        ":blank",
+        "//admin/client",
+    ],
 )
 
 cc_library(
@@ -49,5 +59,8 @@ cc_library(
     testonly = True,
     srcs = ["site.c"],
     hdrs = ["site.h"],
-    deps = ["//admin/client"],
+    deps = [
+        ":blank",
+        "//admin/client",
+    ],
 )

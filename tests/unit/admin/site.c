@@ -4,17 +4,21 @@
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
 #include "paxos/consensus.h"
+#include "tests/unit/admin/blank.h"
 
 enum { REPLICAS_MAX = 5, TEXT_SIZE = 40 };
 
 struct site site;
 static uint32_t machine_count;
-static Torc__Wire__RouterTable table = TORC__WIRE__ROUTER_TABLE__INIT;
+static struct admin_replica_report reported[SITE_MAX][SITE_SHARDS];
+static struct admin_router_table table = BLANK_TABLE;
 
-Torc__Wire__ReplicaStatus *site_replica(uint32_t node, uint32_t group)
+struct admin_replica_report *site_replica(uint32_t node, uint32_t group)
 {
-    static Torc__Wire__ReplicaStatus replicas[SITE_MAX][SITE_SHARDS];
-    return &replicas[node - 1][group];
+    struct admin_replica_report *replica = reported[node - 1];
+    while (replica->group != group)
+        replica++;
+    return replica;
 }
 
 static void elect(void)
@@ -24,34 +28,31 @@ static void elect(void)
         size_t running = 0;
         bool is_led = false;
         for (size_t i = 0; i < group->replica_count; i++)
-            running += site.status.nodes[group->replicas[i].node - 1].reply != NULL;
+            running += site.status.nodes[group->replicas[i].node - 1].report != NULL;
         for (size_t i = 0; i < group->replica_count; i++) {
             const uint32_t node = group->replicas[i].node;
-            Torc__Wire__ReplicaStatus *replica = site_replica(node, g);
+            struct admin_replica_report *replica = site_replica(node, g);
             replica->serving = !is_led && 2 * running > group->replica_count &&
-                               site.status.nodes[node - 1].reply != NULL;
+                               site.status.nodes[node - 1].report != NULL;
             replica->role = replica->serving ? CONSENSUS_LEADER : CONSENSUS_FOLLOWER;
             is_led |= replica->serving;
         }
     }
 }
 
-Torc__Wire__KnownRouter *site_add_router(const char *address, const char *host,
-                                         uint64_t certificate_expiry_s)
+struct admin_router *site_add_router(const char *address, const char *host,
+                                     uint64_t certificate_expiry_s)
 {
-    static Torc__Wire__KnownRouter *pointers[SITE_MAX];
-    static uint8_t packed[SITE_MAX][256];
-    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
-    const size_t at = table.n_routers++;
+    static struct admin_router_report reports[SITE_MAX];
+    const size_t at = table.count++;
     TORC_ASSERT(at < SITE_MAX);
-    report.listen = (char *)(uintptr_t)address;
-    report.host = (char *)(uintptr_t)host;
-    report.certificate_expiry_s = certificate_expiry_s;
-    torc__wire__known_router__init(pointers[at] = &site.routers[at]);
-    site.routers[at].instance = (uint32_t)at + 1;
-    site.routers[at].report.len = torc__wire__router_report__pack(&report, packed[at]);
-    site.routers[at].report.data = packed[at];
-    table.routers = pointers;
+    reports[at] = (struct admin_router_report)BLANK_ROUTER;
+    reports[at].listen = address;
+    reports[at].host = host;
+    reports[at].certificate_expiry_s = certificate_expiry_s;
+    site.routers[at] =
+        (struct admin_router){(uint32_t)at + 1, .peer = "", .key = "", .report = &reports[at]};
+    table.routers = site.routers;
     table.is_complete = table.expects_routers = true;
     return &site.routers[at];
 }
@@ -59,7 +60,6 @@ Torc__Wire__KnownRouter *site_add_router(const char *address, const char *host,
 static void node_make(uint32_t at)
 {
 
-    static Torc__Wire__ReplicaStatus *replicas[SITE_MAX][SITE_SHARDS];
     static char addresses[SITE_MAX][TEXT_SIZE];
     const uint32_t machine = at % machine_count + 1;
 
@@ -68,19 +68,19 @@ static void node_make(uint32_t at)
     *node = (struct cluster_map_node){.id = at + 1, .zone = {"abc"[(machine - 1) % 3]}};
     ADMIN_STORE(node->address, "%s", addresses[at]);
     ADMIN_STORE(node->host, "db%u", machine);
-    Torc__Wire__StatusReply *reply = &site.replies[at];
-    torc__wire__status_reply__init(reply);
-    reply->node = at + 1;
-    reply->initialised = true;
-    reply->level_max = TORC_LEVEL_MAX;
-    reply->uptime_ms = 7200000;
-    reply->replicas = replicas[at];
-    reply->routers = &table;
+    struct admin_node_report *report = &site.reports[at];
+    blank_node(report);
+    report->node = at + 1;
+    report->initialised = true;
+    report->level_max = TORC_LEVEL_MAX;
+    report->uptime_ms = 7200000;
+    report->replicas = reported[at];
+    report->routers = &table;
     site.status.nodes[at] = (struct admin_status_node){.address = addresses[at],
                                                        .id = at + 1,
                                                        .reason = "does not answer",
                                                        .failure = ADMIN_FAILURE_SILENT,
-                                                       .reply = reply};
+                                                       .report = report};
 }
 
 static void group_make(uint32_t g, uint32_t count)
@@ -88,12 +88,11 @@ static void group_make(uint32_t g, uint32_t count)
     site.groups[g] = (struct cluster_map_group){.id = g, .replica_count = count};
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t node = (g + i) % (uint32_t)site.status.count + 1;
-        Torc__Wire__StatusReply *reply = &site.replies[node - 1];
+        struct admin_node_report *report = &site.reports[node - 1];
         site.groups[g].replicas[i] =
             (struct cluster_map_replica){.id = 10 * (g + 1) + i, .node = node, .voter = true};
-        torc__wire__replica_status__init(reply->replicas[reply->n_replicas++] =
-                                             site_replica(node, g));
-        site_replica(node, g)->group = g;
+        reported[node - 1][report->replica_count] = admin_unreported;
+        reported[node - 1][report->replica_count++].group = g;
     }
 }
 
@@ -127,7 +126,7 @@ void site_make(uint32_t machines, uint32_t nodes_each, uint32_t replicas)
 
 void site_stop_node(uint32_t node)
 {
-    site.status.nodes[node - 1].reply = NULL;
+    site.status.nodes[node - 1].report = NULL;
     elect();
 }
 

@@ -17,16 +17,16 @@ struct site {
     struct cluster_map map;
     struct cluster_map_node nodes[SITE_MAX];
     struct cluster_map_group groups[SITE_SHARDS];
-    Torc__Wire__StatusReply replies[SITE_MAX];
-    Torc__Wire__KnownRouter routers[SITE_MAX];
+    struct admin_node_report reports[SITE_MAX];
+    struct admin_router routers[SITE_MAX];
 };
 extern struct site site;
 
 void site_make(uint32_t machines, uint32_t nodes_each, uint32_t replicas);
 /* Adds a router with this address, on a machine that calls itself `host`. */
-Torc__Wire__KnownRouter *site_add_router(const char *address, const char *host,
-                                         uint64_t certificate_expiry_s);
-Torc__Wire__ReplicaStatus *site_replica(uint32_t node, uint32_t group);
+struct admin_router *site_add_router(const char *address, const char *host,
+                                     uint64_t certificate_expiry_s);
+struct admin_replica_report *site_replica(uint32_t node, uint32_t group);
 
 void site_stop_node(uint32_t node);
 void site_stop_router(uint32_t machine);

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "admin/client/status.h"
+#include "tests/unit/admin/blank.h"
 
 static struct admin_status status;
-static Torc__Wire__StatusReply replies[3];
-static Torc__Wire__ReplicaStatus replicas[3][2], *pointers[3][2];
-static Torc__Wire__Generation generations[3][2];
+static struct admin_node_report reports[3];
+static struct admin_replica_report replicas[3][2];
 
 /* Three nodes with groups 0 and 1. No replica leads. */
 static void set_up(void)
@@ -18,25 +18,24 @@ static void set_up(void)
     memset(&status, 0, sizeof(status));
     status.count = 3;
     for (uint32_t node = 0; node < 3; node++) {
-        torc__wire__status_reply__init(&replies[node]);
-        replies[node].node = node + 1;
-        replies[node].initialised = 1;
-        replies[node].n_replicas = 2;
-        replies[node].replicas = pointers[node];
+        blank_node(&reports[node]);
+        reports[node].node = node + 1;
+        reports[node].initialised = 1;
+        reports[node].replica_count = 2;
+        reports[node].replicas = replicas[node];
         for (uint32_t group = 0; group < 2; group++) {
-            Torc__Wire__ReplicaStatus *replica = &replicas[node][group];
-            torc__wire__replica_status__init(replica);
-            torc__wire__generation__init(&generations[node][group]);
+            struct admin_replica_report *replica = &replicas[node][group];
+            *replica = admin_unreported;
+
             replica->group = group;
             replica->replica = 3 * group + node + 1;
             replica->role = 1;
             replica->trouble = no_text;
-            replica->generation = &generations[node][group];
-            generations[node][group].round = 1;
-            pointers[node][group] = replica;
+            replica->has_generation = true;
+            replica->generation.round = 1;
         }
         status.nodes[node].address = "tcp://127.0.0.1:7380";
-        status.nodes[node].reply = &replies[node];
+        status.nodes[node].report = &reports[node];
     }
 }
 
@@ -44,7 +43,7 @@ static void lead(uint32_t node, uint32_t group, uint64_t round)
 {
     replicas[node][group].role = 3;
     replicas[node][group].serving = 1;
-    generations[node][group].round = round;
+    replicas[node][group].generation.round = round;
 }
 
 #endif /* TORC_TESTS_UNIT_ADMIN_THREE_NODES_H */

@@ -5,6 +5,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/cli/text.h"
+#include "admin/client/changes.h"
 #include "tests/lib/mock_cluster.h"
 
 enum { NODES = 3, PATIENCE_MS = 20000 };
@@ -79,12 +80,11 @@ static void begin(void)
 
 static enum torc_status place(unsigned timeout_ms)
 {
-    Torc__Wire__RaiseLevel level = TORC__WIRE__RAISE_LEVEL__INIT;
-    Torc__Wire__Place change = TORC__WIRE__PLACE__INIT;
-    change.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
-    change.raise_level = &level;
-    level.level = 2;
-    return admin_place(&map, &change, timeout_ms, text);
+    struct admin_change change = admin_change_level(2, false /* of_stored_data */);
+    change.timeout_ms = timeout_ms;
+    const struct admin_outcome outcome = admin_change_send(&map, change);
+    ADMIN_STORE(text, "%s", outcome.text);
+    return outcome.status;
 }
 
 TestSuite(place, .timeout = 60);

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "admin/client/call.h"
+#include "admin/client/changes.h"
+#include "admin/client/messages.h"
 #include "admin/client/target.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
@@ -65,13 +67,13 @@ static void wait_whole(uint32_t shard, uint32_t replicas)
 static void change_map(Torc__Wire__Place *place)
 {
     static struct admin_target target;
-    char text[ADMIN_PLACE_TEXT_SIZE];
     const struct admin_target_options where = {.dir = cluster.dir};
     struct cluster_map *map;
     CLUSTER_CHECK(admin_target_find(&where, &target) == 0);
     CLUSTER_CHECK(admin_target_map(&target, &map) == 0);
-    if (admin_place(map, place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
-        cluster_fail("%s", text);
+    const struct admin_outcome outcome = admin_change_send(map, admin_change_of(place));
+    if (outcome.status != TORC_OK)
+        cluster_fail("%s", outcome.text);
     admin_map_free(map);
 }
 

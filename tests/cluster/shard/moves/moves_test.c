@@ -8,7 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/client/changes.h"
 #include "admin/client/map.h"
+#include "admin/client/messages.h"
 #include "admin/client/target.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
@@ -184,7 +186,6 @@ static bool is_settled(void *context)
 static void order(struct test *test, unsigned round)
 {
     uint32_t vnodes[MOVED], targets[MOVED];
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct cluster_map *map = map_now(test);
     Torc__Wire__SetTargets set = TORC__WIRE__SET_TARGETS__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
@@ -199,9 +200,9 @@ static void order(struct test *test, unsigned round)
     set.targets = targets;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
     place.set_targets = &set;
-    enum torc_status status = admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, text);
-    if (status != TORC_OK)
-        cluster_fail("the map did not accept the targets: %s", text);
+    const struct admin_outcome outcome = admin_change_send(map, admin_change_of(&place));
+    if (outcome.status != TORC_OK)
+        cluster_fail("the map did not accept the targets: %s", outcome.text);
     admin_map_free(map);
 }
 

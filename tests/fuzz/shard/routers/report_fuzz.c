@@ -8,6 +8,7 @@
 #include "admin/client/routers.h"
 #include "admin/inspect/status/routers.h"
 #include "lib/base/assert.h"
+#include "lib/wire/torc.pb-c.h"
 #include "shard/node/routers/table.h"
 #include "tests/lib/counting.h"
 
@@ -50,7 +51,11 @@ static size_t tool_shows(const uint8_t *data, size_t size)
     table.routers = rows;
     table.n_routers = 2;
     reply.routers = &table;
-    status.nodes[0].reply = &reply;
+    uint8_t *bytes = malloc(torc__wire__status_reply__get_packed_size(&reply));
+    const size_t packed_size = torc__wire__status_reply__pack(&reply, bytes);
+    status.nodes[0].report =
+        admin_report_decode(base_allocator_system(), base_bytes_of(bytes, packed_size));
+    free(bytes);
     status.nodes[0].address = "tcp://node:7401";
     status.count = 1;
     struct admin_routers routers;
@@ -67,7 +72,7 @@ static size_t tool_shows(const uint8_t *data, size_t size)
     free(text);
     json_decref(json);
     admin_routers_free(&routers);
-    status.nodes[0].reply = NULL;
+    admin_report_free(status.nodes[0].report);
     return count;
 }
 

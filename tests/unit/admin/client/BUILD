@@ -5,6 +5,7 @@ torc_unit_test(
     deps = [
         "//admin/client",
         "//admin/inspect/status",
+        "//tests/unit/admin:blank",
     ],
 )
 
@@ -30,10 +31,12 @@ torc_unit_test(
         ],
     )
     for name in [
+        "changes_test",
         "level_test",
-        "look_test",
         "read_test",
         "size_test",
+        "txns_test",
+        "view_test",
     ]
 ]
 
@@ -104,6 +107,7 @@ torc_unit_test(
     deps = [
         "//admin/client",
         "//tests/lib:simple_map",
+        "//tests/unit/admin:blank",
     ],
 )
 
@@ -114,7 +118,10 @@ torc_unit_test(
 
 torc_unit_test(
     name = "members_test",
-    deps = ["//admin/client"],
+    deps = [
+        "//admin/client",
+        "//tests/unit/admin:blank",
+    ],
 )
 
 torc_unit_test(
@@ -191,4 +198,22 @@ torc_unit_test(
 torc_unit_test(
     name = "name_wait_test",
     deps = ["//admin/client"],
+)
+
+torc_unit_test(
+    name = "access_test",
+    deps = ["//admin/client"],
+)
+
+torc_unit_test(
+    name = "hot_test",
+    deps = ["//admin/client"],
+)
+
+torc_unit_test(
+    name = "reports_test",
+    deps = [
+        "//admin/client",
+        "//tests/unit/admin:blank",
+    ],
 )

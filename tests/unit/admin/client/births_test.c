@@ -5,6 +5,7 @@
 
 #include "admin/client/status.h"
 #include "admin/inspect/status/health.h"
+#include "tests/unit/admin/blank.h"
 
 enum { NODES = 3 };
 
@@ -12,20 +13,15 @@ static const struct admin_birth older = {.made_ms = UINT64_C(1772323199000), .ha
                                 younger = {.made_ms = UINT64_C(1798761600000), .hash = 0x2222};
 static struct admin_status status;
 
-/* The replies are on the heap, because admin_births_part frees those of younger clusters. */
+/* The reports are on the heap, because admin_births_part frees those of younger clusters. */
 static void answer(uint32_t id, const struct admin_birth *birth)
 {
     struct admin_status_node *node = &status.nodes[id - 1];
     Torc__Wire__StatusReply empty = TORC__WIRE__STATUS_REPLY__INIT;
-    uint8_t packed[64];
     empty.node = id;
     empty.initialised = 1;
-    cr_assert_leq(torc__wire__status_reply__get_packed_size(&empty), sizeof(packed));
-    size_t size = torc__wire__status_reply__pack(&empty, packed);
-    *node =
-        (struct admin_status_node){.address = "tcp://127.0.0.1:7401",
-                                   .reply = torc__wire__status_reply__unpack(NULL, size, packed),
-                                   .birth = *birth};
+    *node = (struct admin_status_node){
+        .address = "tcp://127.0.0.1:7401", .report = decoded(&empty), .birth = *birth};
     status.count = NODES;
 }
 
@@ -43,7 +39,7 @@ Test(births, one_cluster_stays_whole, .fini = tear_down)
     answer(3, &older);
     cr_assert_not(admin_births_part(&status));
     for (size_t i = 0; i < NODES; i++)
-        cr_assert_not_null(status.nodes[i].reply);
+        cr_assert_not_null(status.nodes[i].report);
     cr_assert(admin_births_text(&status).text[0] == '\0');
 }
 
@@ -56,7 +52,7 @@ Test(births, younger_clusters_are_parted_and_named, .fini = tear_down)
     answer(2, &older);
     answer(3, &younger);
     cr_assert_not(admin_births_part(&status));
-    cr_assert_null(status.nodes[2].reply);
+    cr_assert_null(status.nodes[2].report);
     cr_assert_eq(admin_status_node_id(&status.nodes[2]), 3);
     admin_health_judge(&status, &health);
     cr_assert_neq(health.state, ADMIN_HEALTHY);
@@ -75,10 +71,10 @@ Test(births, a_later_answer_may_be_older, .fini = tear_down)
     answer(1, &younger);
     status.count = 1;
     cr_assert_not(admin_births_part(&status));
-    cr_assert_not_null(status.nodes[0].reply);
+    cr_assert_not_null(status.nodes[0].report);
     answer(2, &older);
     status.count = 2;
     cr_assert(admin_births_part(&status));
-    cr_assert_null(status.nodes[0].reply);
+    cr_assert_null(status.nodes[0].report);
     cr_assert_not(admin_births_part(&status));
 }

@@ -3,37 +3,38 @@
 #include <criterion/criterion.h>
 
 static struct admin_status status;
-static Torc__Wire__StatusReply replies[3];
-static struct monitor_clients_message messages[3];
+static struct admin_node_report reports[3];
+static struct admin_client_report sent[3];
 
 static void set_up(void)
 {
     for (; status.count < 3; status.count++) {
-        replies[status.count] = (Torc__Wire__StatusReply){.node = (uint32_t)status.count + 1};
-        status.nodes[status.count].reply = &replies[status.count];
+        reports[status.count] = (struct admin_node_report){.node = (uint32_t)status.count + 1};
+        status.nodes[status.count].report = &reports[status.count];
     }
 }
 
 TestSuite(admin_clients, .init = set_up);
 
 /* The commands are in the buckets up to 2.5 ms and up to 100 ms. */
-static Torc__Wire__ClientReport *report_of(size_t at, uint64_t span_ms, uint64_t fast,
-                                           uint64_t slow, uint64_t timeouts)
+static struct admin_client_report *report_of(size_t at, uint64_t span_ms, uint64_t fast,
+                                             uint64_t slow, uint64_t timeouts)
 {
-    struct monitor_clients clients = {.total = {.span_ms = span_ms,
+    sent[at] =
+        (struct admin_client_report){.recent = {.span_ms = span_ms,
                                                 .commands = fast + slow,
                                                 .times = {.counts = {[3] = fast, [7] = slow},
                                                           .sum_us = 2000 * fast + 52000 * slow},
                                                 .errors[MONITOR_ERROR_TIMEOUT] = timeouts}};
-    return monitor_clients_report(&clients, 0, &messages[at]);
+    return &sent[at];
 }
 
 Test(admin_clients, each_node_has_its_own_span_and_all_share_one_histogram)
 {
     const struct admin_routers none = {0};
     cr_assert_str_empty(admin_clients_text(&status, &none, ADMIN_CLIENTS_OF_LIBTORC).text);
-    replies[0].libtorc = report_of(0, 10000, 680, 20, 0);
-    replies[2].libtorc = report_of(1, 15000, 300, 0, 4);
+    reports[0].libtorc = report_of(0, 10000, 680, 20, 0);
+    reports[2].libtorc = report_of(1, 15000, 300, 0, 4);
     cr_assert_str_eq(admin_clients_text(&status, &none, ADMIN_CLIENTS_OF_LIBTORC).text,
                      "90 calls/s; mean 3.0 ms, p99 63 ms; errors: 4 TIMEOUT in the last 15 s");
     cr_assert_str_empty(admin_clients_text(&status, &none, ADMIN_CLIENTS_OF_ROUTERS).text);
@@ -41,12 +42,12 @@ Test(admin_clients, each_node_has_its_own_span_and_all_share_one_histogram)
 
 Test(admin_clients, only_a_router_that_serves_and_reports_counts)
 {
-    Torc__Wire__RouterReport reports[] = {{.client_report = report_of(0, 10000, 1000, 0, 0)},
-                                          {.client_report = report_of(1, 10000, 0, 50, 50)},
-                                          {.client_report = NULL}};
-    struct admin_router list[] = {{.instance = 10, .report = &reports[0]},
-                                  {.state = WIRE_ROUTER_UNREACHABLE, .report = &reports[1]},
-                                  {.report = &reports[2]}};
+    struct admin_router_report said[] = {{.client_report = report_of(0, 10000, 1000, 0, 0)},
+                                         {.client_report = report_of(1, 10000, 0, 50, 50)},
+                                         {.client_report = NULL}};
+    struct admin_router list[] = {{.instance = 10, .report = &said[0]},
+                                  {.state = WIRE_ROUTER_UNREACHABLE, .report = &said[1]},
+                                  {.report = &said[2]}};
     const struct admin_routers routers = {.list = list, .count = 3};
     cr_assert_str_eq(admin_clients_text(&status, &routers, ADMIN_CLIENTS_OF_ROUTERS).text,
                      "mean 2.0 ms, p99 2.5 ms; no errors in the last 10 s");

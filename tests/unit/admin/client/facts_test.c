@@ -4,27 +4,28 @@
 #include <criterion/criterion.h>
 
 #include "tests/lib/simple_map.h"
+#include "tests/unit/admin/blank.h"
 
 enum { NODES = 3, SHARDS = 2, VNODE_BITS = 2 };
 
 static struct admin_view view;
 static struct admin_facts facts;
-static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__ReplicaStatus statuses[NODES][SHARDS], *pointers[NODES][SHARDS];
+static struct admin_node_report reports[NODES];
+static struct admin_replica_report statuses[NODES][SHARDS];
 
 static void begin(void)
 {
     simple_map_init(&view.map, NODES, SHARDS, VNODE_BITS);
     view.status.count = NODES;
     for (uint32_t at = 0; at < NODES; at++) {
-        torc__wire__status_reply__init(&replies[at]);
-        replies[at].node = at + 1;
-        replies[at].replicas = pointers[at];
-        replies[at].n_replicas = SHARDS;
-        view.replies[at] = view.status.nodes[at].reply = &replies[at];
+        blank_node(&reports[at]);
+        reports[at].node = at + 1;
+        reports[at].replicas = statuses[at];
+        reports[at].replica_count = SHARDS;
+        view.reports[at] = view.status.nodes[at].report = &reports[at];
         for (uint32_t i = 0; i < SHARDS; i++) {
-            Torc__Wire__ReplicaStatus *status = pointers[at][i] = &statuses[at][i];
-            torc__wire__replica_status__init(status);
+            struct admin_replica_report *status = &statuses[at][i];
+            *status = admin_unreported;
             status->group = i + 1;
             status->replica = view.map.groups[i + 1].replicas[at].id;
             status->role = at == 0 ? CONSENSUS_LEADER : CONSENSUS_FOLLOWER;
@@ -33,7 +34,7 @@ static void begin(void)
             status->bytes = 77;
         }
     }
-    replies[2].slow = true;
+    reports[2].slow = true;
 }
 
 static void end(void)
@@ -69,12 +70,12 @@ Test(admin_facts, a_vnode_counts_at_its_target)
 
 Test(admin_facts, a_replica_that_is_cut_off_from_its_leader_cannot_take_over)
 {
-    Torc__Wire__SilentPeer peer = {.node = 1}, *peers = &peer;
-    replies[1].silent_peers = &peers;
-    replies[1].n_silent_peers = 1;
+    struct admin_silence peer = {.node = 1};
+    reports[1].silent_peers = &peer;
+    reports[1].silent_count = 1;
     admin_facts_of(&view, NULL /* usage */, &facts);
     cr_assert_eq(facts.shards[1].unfit, 1 << 2, "node 1 has only just started");
-    replies[0].uptime_ms = 60000;
+    reports[0].uptime_ms = 60000;
     admin_facts_of(&view, NULL /* usage */, &facts);
     cr_assert_eq(facts.shards[1].unfit, 1 << 1 | 1 << 2);
 }

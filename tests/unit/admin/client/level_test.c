@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "admin/client/look.h"
+#include "admin/client/view.h"
 #include "admin/client/view.h"
 #include "tests/unit/admin/mock.h"
 
@@ -13,10 +13,9 @@ static char text[4096];
 /* The two ways in which commands open a cluster. The mock's address follows --nodes. */
 static int look_main(int argc, char **argv)
 {
-    static struct admin_status status;
-    static struct admin_target target;
-    int code = admin_look(&(struct admin_target_options){argv[argc - 1], NULL}, &target, &status);
-    admin_status_free(&status);
+    static struct admin_view view;
+    int code = admin_view_open_to_read(&view, &(struct admin_target_options){argv[argc - 1], NULL});
+    admin_view_close(&view);
     return code;
 }
 

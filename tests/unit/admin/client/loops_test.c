@@ -3,10 +3,11 @@
 #include <criterion/criterion.h>
 
 #include "lib/base/version.h"
+#include "tests/unit/admin/blank.h"
 #include "tests/unit/admin/sent.h"
 #include "tests/unit/admin/three_nodes.h"
 
-static Torc__Wire__Pacing pacing = TORC__WIRE__PACING__INIT;
+static struct admin_pacing pacing = {0};
 
 /* Node 1 is from torc-setup, leads shard 1, and is saturated. */
 static void start(uint32_t nodes, uint32_t shards)
@@ -19,9 +20,9 @@ static void start(uint32_t nodes, uint32_t shards)
     status.map = sent_map(&map);
     cluster_map_fini(&map);
     lead(0 /* node */, 1 /* group */, 2 /* round */);
-    replies[0].pacing = &pacing;
-    replies[0].host = "a";
-    replies[0].n_host_ports = 1;
+    reports[0].pacing = &pacing;
+    reports[0].host = "a";
+    reports[0].port_count = 1;
     pacing.idle_cpus = 28;
 }
 
@@ -41,9 +42,9 @@ Test(admin_loops, a_node_gets_company_as_far_as_cpus_are_idle)
     expect_of_node("`torc-setup --nodes 4 <INVITE`");
     pacing.idle_cpus = 1;
     expect_of_node("`torc-setup --nodes 2 <INVITE`");
-    replies[0].n_host_ports = 2;
+    reports[0].port_count = 2;
     expect_of_node("have not joined, so run `torc-admin grow tcp://127.0.0.1:7380`");
-    replies[0].n_host_ports = 0;
+    reports[0].port_count = 0;
     expect_of_node("start another node");
     pacing.at_cpu_quota = true;
     expect_of_node("raise the CPU quota");
@@ -56,7 +57,7 @@ Test(admin_loops, the_present_nodes_get_work_first)
     lead(0 /* node */, 0 /* group */, 2 /* round */);
     replicas[0][0].group = 2;
     expect_of_node("`torc-admin leader balance`");
-    replies[1].pacing = replies[2].pacing = &pacing;
+    reports[1].pacing = reports[2].pacing = &pacing;
     expect_of_node("shard add");
 }
 
@@ -79,7 +80,7 @@ Test(admin_loops, the_advice_stays_within_256_nodes)
 
 Test(admin_loops, a_router_gets_company_unless_its_port_has_an_idle_one)
 {
-    Torc__Wire__RouterReport busy = TORC__WIRE__ROUTER_REPORT__INIT, other = busy, far = busy;
+    struct admin_router_report busy = BLANK_ROUTER, other = busy, far = busy;
     struct admin_router list[] = {{.address = "a:7379", .report = &busy},
                                   {.address = "a:7379", .report = &other},
                                   {.address = "b:7379", .report = &far}};

@@ -60,7 +60,7 @@ Test(machines, a_stray_address_is_no_machine_and_a_node_that_has_moved_counts_on
     site.status.nodes[site.status.count++] = (struct admin_status_node){
         .address = "tcp://gone:7401", .reason = "does not answer", .failure = ADMIN_FAILURE_SILENT};
     site.status.nodes[site.status.count++] =
-        (struct admin_status_node){.address = "tcp://new:7401", .reply = &site.replies[2]};
+        (struct admin_status_node){.address = "tcp://new:7401", .report = &site.reports[2]};
     cr_assert_null(strstr(shown(), "gone"));
     SAYS("'db3','zone':'c','state':'up','nodes':[3],'nodes_up':1");
 }

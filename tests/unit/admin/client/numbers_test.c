@@ -3,15 +3,15 @@
 #include <criterion/criterion.h>
 
 static struct admin_discovery discovery;
-static Torc__Wire__StatusReply replies[8];
+static struct admin_node_report reports[8];
 
 static void answers(uint8_t storage, uint32_t own, bool has_map)
 {
-    Torc__Wire__StatusReply *reply = &replies[discovery.count];
-    reply->node = own;
-    reply->initialised = has_map;
+    struct admin_node_report *report = &reports[discovery.count];
+    report->node = own;
+    report->initialised = has_map;
     discovery.found[discovery.count++] =
-        (struct admin_found){.reply = reply, .node = {.id = own, .storage = {{storage}}}};
+        (struct admin_found){.report = report, .node = {.id = own, .storage = {{storage}}}};
 }
 
 static void expect(const struct cluster_map *map, const uint32_t *numbers)

@@ -4,10 +4,11 @@
 
 #include "lib/monitor/pacing.h"
 #include "lib/wire/routers.h"
+#include "tests/unit/admin/blank.h"
 #include "tests/unit/admin/sent.h"
 #include "tests/unit/admin/three_nodes.h"
 
-static Torc__Wire__Pacing pacing = TORC__WIRE__PACING__INIT;
+static struct admin_pacing pacing = {0};
 
 /* Node 1 leads shard 1, and paces. Shard 2 has no leader. */
 static void start(void)
@@ -18,7 +19,7 @@ static void start(void)
     status.map = sent_map(&map);
     cluster_map_fini(&map);
     lead(0 /* node */, 1 /* group */, 2 /* round */);
-    replies[0].pacing = &pacing;
+    reports[0].pacing = &pacing;
     pacing.for_ms = 12000;
 }
 
@@ -42,10 +43,10 @@ static void expect_json(const char *part)
 
 Test(admin_pacing, a_slow_follower_is_named_for_the_shards_that_the_node_leads)
 {
-    pacing.limit = MONITOR_LIMIT_FOLLOWER;
-    pacing.follower = 3;
-    pacing.group = 1;
-    pacing.bytes_per_s = 2 << 20;
+    pacing.pace.limit = MONITOR_LIMIT_FOLLOWER;
+    pacing.pace.follower = 3;
+    pacing.pace.group = 1;
+    pacing.pace.bytes_per_s = 2 << 20;
     expect_json("{\"node\":1,\"router\":null,\"limit\":\"follower\",\"follower\":3,\"group\":1,"
                 "\"for_ms\":12000,\"bytes_per_s\":2097152,");
     expect_json("because node 3, a follower of shard 1, cannot keep up (2.0 MiB/s, for 12");
@@ -55,35 +56,33 @@ Test(admin_pacing, a_slow_follower_is_named_for_the_shards_that_the_node_leads)
 
 Test(admin_pacing, a_disk_concerns_all_shards_of_its_node_and_a_rebuild_only_one)
 {
-    pacing.limit = MONITOR_LIMIT_DISK;
+    pacing.pace.limit = MONITOR_LIMIT_DISK;
     cr_assert_eq(count_of(admin_pacing_json_of_group(&status, 2)), 1);
     cr_assert_eq(count_of(admin_pacing_json_of_group(&status, 9)), 0);
-    pacing.limit = MONITOR_LIMIT_REBUILD;
-    pacing.group = 1;
+    pacing.pace.limit = MONITOR_LIMIT_REBUILD;
+    pacing.pace.group = 1;
     cr_assert_eq(count_of(admin_pacing_json_of_group(&status, 1)), 1);
     cr_assert_eq(count_of(admin_pacing_json_of_group(&status, 2)), 0);
 }
 
 Test(admin_pacing, a_limit_of_a_later_version_is_unknown)
 {
-    pacing.limit = UINT32_MAX;
+    pacing.pace.limit = UINT32_MAX;
     expect_json("\"limit\":\"unknown\"");
 }
 
 Test(admin_pacing, a_router_counts_only_while_it_serves)
 {
-    uint8_t packed[64];
-    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
-    Torc__Wire__KnownRouter router = TORC__WIRE__KNOWN_ROUTER__INIT, *list = &router;
-    Torc__Wire__RouterTable table = TORC__WIRE__ROUTER_TABLE__INIT;
+    struct admin_router_report report = BLANK_ROUTER;
+    struct admin_router router = {.peer = "", .key = "", .report = &report};
+    struct admin_router_table table = BLANK_TABLE;
     report.listen = "10.0.0.1:7379";
     report.paced_ms = 7000;
     router.instance = 1;
-    router.report = (ProtobufCBinaryData){torc__wire__router_report__pack(&report, packed), packed};
-    table.routers = &list;
-    table.n_routers = 1;
-    replies[0].routers = &table;
-    replies[0].pacing = NULL;
+    table.routers = &router;
+    table.count = 1;
+    reports[0].routers = &table;
+    reports[0].pacing = NULL;
     expect_json("{\"node\":null,\"router\":\"10.0.0.1:7379\",\"limit\":\"router_loop\"");
     router.state = WIRE_ROUTER_UNREACHABLE;
     router.silent_ms = WIRE_ROUTER_SILENT_MS;

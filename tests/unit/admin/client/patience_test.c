@@ -6,12 +6,12 @@
 
 Test(patience, only_pacing_with_leaders_explains_a_wait, .init = set_up)
 {
-    Torc__Wire__Pacing pacing = TORC__WIRE__PACING__INIT;
-    replies[2].pacing = &pacing;
+    struct admin_pacing pacing = {0};
+    reports[2].pacing = &pacing;
     cr_assert_not(admin_patience_is_explained(&status));
     lead(0 /* node */, 1 /* group */, 2 /* round */);
     cr_assert(admin_patience_is_explained(&status));
-    status.nodes[2].reply = NULL;
+    status.nodes[2].report = NULL;
     cr_assert_not(admin_patience_is_explained(&status));
 }
 

@@ -43,7 +43,7 @@ Test(redundancy, a_single_replica_is_all_that_such_a_shard_should_have)
 
 Test(redundancy, a_replica_that_is_reported_may_not_work)
 {
-    Torc__Wire__Rebuild rebuild = TORC__WIRE__REBUILD__INIT;
+    struct admin_rebuild rebuild = {0};
     site_make(3, 1, 3);
     site_replica(3, 0)->lost = true;
     site_replica(3, 1)->rebuild = &rebuild;

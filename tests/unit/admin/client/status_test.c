@@ -15,8 +15,8 @@ Test(status, served_when_every_group_has_a_leader, .init = set_up)
     lead(0, 0, 2);
     lead(2, 1, 2);
     cr_assert_str_empty(admin_status_flaw(&status, 1).text);
-    cr_assert_eq(admin_status_leader(&status, 1).replica, &replicas[2][1]);
-    cr_assert_eq(admin_status_leader(&status, 1).reply, status.nodes[2].reply);
+    cr_assert_eq(admin_status_shard(&status, 1).leader, &replicas[2][1]);
+    cr_assert_eq(admin_status_shard(&status, 1).leader_report, status.nodes[2].report);
     cr_assert_eq(admin_status_group_max(&status), 1);
 }
 
@@ -37,8 +37,8 @@ Test(status, a_deposed_leader_does_not_count, .init = set_up)
     lead(0, 1, 2);
     lead(1, 1, 5);
     lead(2, 1, 3);
-    cr_assert_eq(admin_status_leader(&status, 1).replica, &replicas[1][1]);
-    cr_assert_eq(admin_status_leader(&status, 1).reply, status.nodes[1].reply);
+    cr_assert_eq(admin_status_shard(&status, 1).leader, &replicas[1][1]);
+    cr_assert_eq(admin_status_shard(&status, 1).leader_report, status.nodes[1].report);
 }
 
 /* The flaw has the troubles that nodes report. */
@@ -46,9 +46,9 @@ Test(status, a_flaw_names_the_troubles, .init = set_up)
 {
     static char trouble[] = "needs rebuild";
     lead(0, 0, 2);
-    status.nodes[1].reply = NULL;
+    status.nodes[1].report = NULL;
     status.nodes[1].reason = "does not answer";
-    replies[0].initialised = 0;
+    reports[0].initialised = 0;
     replicas[2][1].trouble = trouble;
     cr_assert_str_eq(
         admin_status_flaw(&status, 1).text,
@@ -81,8 +81,9 @@ Test(status, removed_groups_are_left_out, .init = set_up)
     map.group_count = 2;
     status.map = &map;
     lead(0, 0, 2);
-    cr_assert_eq(admin_status_group_after(&status, 0), 2);
-    cr_assert_eq(admin_status_group_after(&status, 2), UINT32_MAX);
+    struct admin_shard shard = admin_status_shard(&status, 0);
+    cr_assert(admin_status_visit_shard(&status, &shard) && shard.id == 2);
+    cr_assert_not(admin_status_visit_shard(&status, &shard));
     cr_assert_str_eq(admin_status_flaw(&status, 2).text, "shard 2 has no leader that serves");
     map.group_count = 1;
     cr_assert_str_empty(admin_status_flaw(&status, 2).text);
@@ -91,12 +92,12 @@ Test(status, removed_groups_are_left_out, .init = set_up)
 /* A node that has moved is listed at its old address too, where it does not answer. */
 Test(status, a_node_is_found_where_it_answers, .init = set_up)
 {
-    uint32_t id = status.nodes[2].reply->node;
+    uint32_t id = status.nodes[2].report->node;
     status.nodes[0] = (struct admin_status_node){.id = id};
     cr_assert_eq(admin_status_listed(&status, id), &status.nodes[0]);
     cr_assert_eq(admin_status_answering(&status, id), &status.nodes[2]);
-    cr_assert_eq(admin_status_reply(&status, id), status.nodes[2].reply);
-    cr_assert(admin_status_listed(&status, 99) == NULL && admin_status_reply(&status, 99) == NULL);
+    cr_assert_eq(admin_status_report(&status, id), status.nodes[2].report);
+    cr_assert(admin_status_listed(&status, 99) == NULL && admin_status_report(&status, 99) == NULL);
 }
 
 /* The groups elect leaders while the tool waits for a frozen node. */
@@ -119,7 +120,7 @@ Test(status, an_election_during_the_wait_for_a_node_is_seen, .timeout = 60)
         admin_status_discover(&target, &status);
         struct admin_text flaw = admin_status_flaw(&status, 2);
         is_served = flaw.text[0] == '\0';
-        cr_assert_null(status.nodes[1].reply);
+        cr_assert_null(status.nodes[1].report);
         admin_status_free(&status);
         mock_stop(&mock);
     }

@@ -7,7 +7,10 @@ torc_unit_test(
 
 torc_unit_test(
     name = "goal_test",
-    deps = ["//admin/change/nodes"],
+    deps = [
+        "//admin/change/nodes",
+        "//tests/unit/admin:blank",
+    ],
 )
 
 torc_unit_test(
@@ -33,6 +36,7 @@ torc_unit_test(
     deps = [
         "//admin/change/nodes",
         "//tests/lib:simple_map",
+        "//tests/unit/admin:blank",
     ],
 )
 

@@ -5,14 +5,15 @@
 #include <string.h>
 
 #include "admin/client/facts.h"
+#include "tests/unit/admin/blank.h"
 
 enum { NODES = 4 };
 
 static struct admin_view view;
 static struct cluster_map_node nodes[NODES];
 static struct cluster_map_group group = {.replica_count = NODES};
-static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__ReplicaStatus statuses[NODES], *pointers[NODES];
+static struct admin_node_report reports[NODES];
+static struct admin_replica_report statuses[NODES];
 
 static void start(void)
 {
@@ -34,13 +35,13 @@ static void start(void)
         nodes[i].id = i + 1;
         group.replicas[i] =
             (struct cluster_map_replica){.id = i + 1, .node = i + 1, .voter = i < 3};
-        torc__wire__replica_status__init(pointers[i] = &statuses[i]);
+        statuses[i] = admin_unreported;
         statuses[i].replica = i + 1;
-        torc__wire__status_reply__init(&replies[i]);
-        replies[i].node = i + 1;
-        replies[i].replicas = &pointers[i];
-        replies[i].n_replicas = 1;
-        view.replies[i] = view.status.nodes[i].reply = &replies[i];
+        blank_node(&reports[i]);
+        reports[i].node = i + 1;
+        reports[i].replicas = &statuses[i];
+        reports[i].replica_count = 1;
+        view.reports[i] = view.status.nodes[i].report = &reports[i];
     }
     nodes[0].state = CLUSTER_NODE_DRAINING;
     group.replicas[0].fate = CLUSTER_LEAVES;
@@ -62,14 +63,14 @@ static void expect(uint32_t blocked, const char *text)
 Test(admin_goal, a_blocker_comes_with_its_remedy)
 {
     expect(0, "");
-    replies[3].disk_full = true;
+    reports[3].disk_full = true;
     expect(1, "replica replace 0 4 --to NODE`");
     statuses[3].lost = true;
     expect(1, "replica replace 0 4`");
-    view.replies[3] = NULL;
+    view.reports[3] = NULL;
     expect(1, "node remove 4 --dead`");
     char trouble[] = "its state is damaged";
-    replies[3].trouble = trouble;
+    reports[3].trouble = trouble;
     expect(1, "needs node 4, which runs but is damaged");
     group.replicas[0].fate = CLUSTER_STAYS;
     expect(1, "node add ADDRESS`");
@@ -80,16 +81,16 @@ Test(admin_goal, a_blocker_comes_with_its_remedy)
 /* The others are a majority without it. */
 Test(admin_goal, one_silent_voter_blocks_nothing)
 {
-    view.replies[2] = NULL;
+    view.reports[2] = NULL;
     expect(0, "");
 }
 
 static void cut_from_successor(uint32_t node)
 {
-    static Torc__Wire__SilentPeer peer = {.node = 4}, *peers = &peer;
-    replies[3].uptime_ms = 60000;
-    replies[node - 1].silent_peers = &peers;
-    replies[node - 1].n_silent_peers = 1;
+    static struct admin_silence peer = {.node = 4};
+    reports[3].uptime_ms = 60000;
+    reports[node - 1].silent_peers = &peer;
+    reports[node - 1].silent_count = 1;
 }
 
 Test(admin_goal, a_leader_that_cannot_reach_the_successor_is_named)
@@ -115,11 +116,10 @@ Test(admin_goal, a_replacement_that_was_called_off_blocks)
 
 Test(admin_goal, a_successor_that_votes_by_the_log_can_lead)
 {
-    Torc__Wire__Replica self = TORC__WIRE__REPLICA__INIT, *members = &self;
-    self.id = self.node = NODES;
-    statuses[1].members = &members;
-    statuses[1].n_members = 1;
+    struct consensus_member *self = statuses[1].members.list;
+    self->replica = self->node = NODES;
+    statuses[1].members.count = 1;
     cr_assert_not_null(admin_facts_obstacle(&view, &group.replicas[NODES - 1]));
-    self.voter = true;
+    self->voter = true;
     cr_assert_null(admin_facts_obstacle(&view, &group.replicas[NODES - 1]));
 }

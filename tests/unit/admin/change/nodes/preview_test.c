@@ -5,20 +5,21 @@
 #include <string.h>
 
 #include "tests/lib/simple_map.h"
+#include "tests/unit/admin/blank.h"
 
 static struct admin_view view;
 static struct admin_discovery joiners;
-static Torc__Wire__StatusReply reply = TORC__WIRE__STATUS_REPLY__INIT;
+static struct admin_node_report report = BLANK_NODE;
 
 static void start(void)
 {
     simple_map_init(&view.map, 3, 3, 2);
     for (uint32_t i = 0; i < 3; i++) {
-        view.replies[i] = &reply;
+        view.reports[i] = &report;
         for (uint32_t g = 0; g < view.map.group_count; g++)
             view.map.groups[g].replicas[i].used = true;
     }
-    joiners.found[joiners.count++] = (struct admin_found){.reply = &reply, .node.id = 4};
+    joiners.found[joiners.count++] = (struct admin_found){.report = &report, .node.id = 4};
 }
 
 TestSuite(admin_preview, .init = start);
@@ -44,7 +45,7 @@ Test(admin_preview, a_drain_needs_a_node_that_answers)
 {
     cluster_map_add_node(&view.map, &joiners.found[0].node);
     expect((struct admin_preview){.emptied = 1}, 0, "4440");
-    view.replies[3] = &reply;
+    view.reports[3] = &report;
     expect((struct admin_preview){.emptied = 1}, 4, "0444");
     expect((struct admin_preview){.step = {view.map.groups[1].replicas[2].id, 4}}, 1, "4431");
 }

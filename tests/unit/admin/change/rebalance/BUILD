@@ -19,7 +19,10 @@ load("//tests:defs.bzl", "torc_unit_test")
 [
     torc_unit_test(
         name = name,
-        deps = ["//admin/change/rebalance"],
+        deps = [
+            "//admin/change/rebalance",
+            "//tests/unit/admin:blank",
+        ],
     )
     for name in [
         "measure_test",

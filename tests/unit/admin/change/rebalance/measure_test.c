@@ -5,29 +5,21 @@
 /* The status of a cluster whose one node leads shard 1. */
 static struct one_leader {
     struct admin_status status;
-    Torc__Wire__StatusReply node;
-    Torc__Wire__ReplicaStatus replica, *replicas[1];
-    Torc__Wire__Counter requests, *counters[1];
-    Torc__Wire__Generation generation;
+    struct admin_node_report node;
+    struct admin_replica_report replica;
 } before, after;
 
 static void leader_init(struct one_leader *leader, uint64_t uptime_ms, uint32_t busy_percent)
 {
-    static char name[] = "request_messages";
-    leader->replica = (Torc__Wire__ReplicaStatus){
-        .group = 1, .role = 3, .serving = true, .generation = &leader->generation};
-    leader->requests = (Torc__Wire__Counter){.name = name, .value = 7};
-    leader->replicas[0] = &leader->replica;
-    leader->counters[0] = &leader->requests;
-    leader->node = (Torc__Wire__StatusReply){.uptime_ms = uptime_ms,
-                                             .processors = 2,
-                                             .processors_busy_percent = busy_percent,
-                                             .n_replicas = 1,
-                                             .replicas = leader->replicas,
-                                             .n_counters = 1,
-                                             .counters = leader->counters};
+    leader->replica = (struct admin_replica_report){.group = 1, .role = 3, .serving = true};
+    leader->node = (struct admin_node_report){.uptime_ms = uptime_ms,
+                                              .processors = 2,
+                                              .processors_busy_percent = busy_percent,
+                                              .replica_count = 1,
+                                              .replicas = &leader->replica,
+                                              .request_messages = 7};
     leader->status.count = 1;
-    leader->status.nodes[0].reply = &leader->node;
+    leader->status.nodes[0].report = &leader->node;
 }
 
 static bool is_busy(void)
@@ -40,7 +32,7 @@ Test(measure, busy_processors_count_only_with_requests)
     leader_init(&before, 1000, 90);
     leader_init(&after, 1500, 90);
     cr_assert_not(is_busy());
-    after.requests.value++;
+    after.node.request_messages++;
     cr_assert(is_busy());
     before.node.processors_busy_percent =
         10; /* The measurement itself keeps them busy afterwards. */

@@ -32,7 +32,8 @@ static int token_compare(const void *a, const void *b)
 /* Everything in a row must be as it was, unless a client has written the key since. */
 Test(move_compare, rows_are_judged)
 {
-    Torc__Wire__VnodeRow old_row = row_of("key", 5, 1), new_row = old_row;
+    struct admin_vnode_row old_row = {base_bytes_text("key"), .version = 5, .hash = 1},
+                           new_row = old_row;
     cr_assert_null(admin_move_row_flaw(&old_row, &new_row, 1000));
     cr_assert_str_eq(admin_move_row_flaw(&old_row, NULL, 1000),
                      "is missing there: it was lost, or a client has deleted it since");

@@ -1,4 +1,5 @@
 #include "admin/change/rebalance/moves.h"
+#include "tests/unit/admin/blank.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
@@ -10,9 +11,9 @@ static struct cluster_map map;
 
 static struct cluster_map_group groups[3];
 static uint32_t owners[VNODES], targets[VNODES];
-static Torc__Wire__StatusReply reply;
-static Torc__Wire__ReplicaStatus replicas[3], *replica_pointers[3];
-static Torc__Wire__MoveStatus rows[2], *row_pointers[2][1];
+static struct admin_node_report report;
+static struct admin_replica_report replicas[3];
+static struct admin_move_report rows[2];
 static struct admin_moves moves;
 static struct admin_reasons reasons;
 
@@ -21,21 +22,19 @@ static void set_up(void)
 {
     map = (struct cluster_map){0};
 
-    torc__wire__status_reply__init(&reply);
+    blank_node(&report);
     for (uint32_t i = 0; i < 3; i++) {
         groups[i] = (struct cluster_map_group){0};
-        torc__wire__replica_status__init(&replicas[i]);
+        replicas[i] = admin_unreported;
         groups[i].id = replicas[i].group = i;
         replicas[i].role = 3;
         replicas[i].serving = 1;
-        replica_pointers[i] = &replicas[i];
     }
     for (uint32_t i = 0; i < 2; i++) {
-        torc__wire__move_status__init(&rows[i]);
+        rows[i] = (struct admin_move_report){.obstacle = ""};
         rows[i].from = 1;
         rows[i].to = 2;
-        row_pointers[i][0] = &rows[i];
-        replicas[i + 1].moves = row_pointers[i];
+        replicas[i + 1].moves = &rows[i];
     }
     for (uint32_t v = 0; v < VNODES; v++) {
         owners[v] = 1;
@@ -48,11 +47,11 @@ static void set_up(void)
     map.vnode_bits = 3;
     map.owners = owners;
     map.targets = targets;
-    reply.node = 1;
-    reply.n_replicas = 3;
-    reply.replicas = replica_pointers;
+    report.node = 1;
+    report.replica_count = 3;
+    report.replicas = replicas;
     status = (struct admin_status){.count = 1, .map = &map};
-    status.nodes[0].reply = &reply;
+    status.nodes[0].report = &report;
 }
 
 static void expect_reason(const char *text)
@@ -73,7 +72,7 @@ Test(moves, map_and_leaders_are_read_together, .init = set_up)
     rows[0].sent_bytes = 700;
     rows[1].vnode = 1;
     rows[1].state = 1; /* The destination receives the vnode. */
-    replicas[1].n_moves = replicas[2].n_moves = 1;
+    replicas[1].move_count = replicas[2].move_count = 1;
     map.moves.bytes_max = 9;
     admin_moves_read(&status, &moves);
     cr_assert_eq(moves.left, 4);
@@ -94,7 +93,7 @@ Test(moves, the_later_step_counts, .init = set_up)
     rows[0].vnode = rows[1].vnode = 2;
     rows[0].state = 3;
     rows[1].state = 1;
-    replicas[1].n_moves = replicas[2].n_moves = 1;
+    replicas[1].move_count = replicas[2].move_count = 1;
     admin_moves_read(&status, &moves);
     cr_assert_eq(moves.items[2].step, ADMIN_MOVE_SEALED);
     cr_assert_eq(moves.sealed, 1);
@@ -106,7 +105,7 @@ Test(moves, the_later_step_counts, .init = set_up)
 Test(moves, only_leaders_count, .init = set_up)
 {
     rows[0].state = 3;
-    replicas[1].n_moves = 1;
+    replicas[1].move_count = 1;
     replicas[1].role = 1;
     admin_moves_read(&status, &moves);
     cr_assert_eq(moves.sealed, 0);
@@ -128,10 +127,10 @@ Test(moves, reasons_are_named, .init = set_up)
     /* The reason must not advise to resume: that would delete the old copy. */
     rows[0].obstacle = full;
     rows[0].differs = 1;
-    replicas[1].n_moves = 1;
+    replicas[1].move_count = 1;
     expect_reason("vnode 0 from shard 1 to 2: the disk");
     rows[0].differs = 0;
-    replicas[1].n_moves = 0;
+    replicas[1].move_count = 0;
     map.moves.paused = 0;
     replicas[2].serving = 0;
     expect_reason("shard 2 has no leader that serves");
@@ -141,12 +140,12 @@ Test(moves, reasons_are_named, .init = set_up)
     replicas[0].serving = 0;
     expect_reason("shard 0 (which keeps the cluster map) has no leader");
     replicas[0].serving = 1;
-    reply.disk_full = 1;
+    report.disk_full = 1;
     expect_reason("the disk of node 1 is full");
-    reply.disk_full = 0;
+    report.disk_full = 0;
     rows[0].vnode = 3;
     rows[0].obstacle = full;
-    replicas[1].n_moves = 1;
+    replicas[1].move_count = 1;
     expect_reason("vnode 3 from shard 1 to 2: the disk of a replica is full");
 }
 
@@ -169,7 +168,7 @@ Test(moves, a_waiting_vnode_has_the_obstacle_of_those_before_it, .init = set_up)
 {
     static char locked[] = "a key is locked";
     rows[0].since_ms = 1;
-    replicas[1].n_moves = 1;
+    replicas[1].move_count = 1;
     for (size_t count = 0; count < 2; count++) {
         admin_moves_read(&status, &moves);
         admin_moves_explain_one(&status, &moves, &moves.items[2], &reasons);
@@ -183,11 +182,11 @@ Test(moves, a_waiting_vnode_has_the_obstacle_of_those_before_it, .init = set_up)
 /* A full disk holds moves up only if the node has a replica of their destination. */
 Test(moves, full_disks_concern_destinations, .init = set_up)
 {
-    reply.disk_full = 1;
+    report.disk_full = 1;
     admin_moves_read(&status, &moves);
     admin_moves_explain_one(&status, &moves, &moves.items[2], &reasons);
     cr_assert_not_null(strstr(reasons.items[0], "the disk of node 1 is full"));
-    reply.n_replicas = 2;
+    report.replica_count = 2;
     admin_moves_faults(&status, &moves, NULL, &reasons);
     for (size_t i = 0; i < reasons.count; i++)
         cr_assert_null(strstr(reasons.items[i], "disk"));
@@ -201,6 +200,6 @@ Test(moves, equal_obstacles_are_one_reason, .init = set_up)
     rows[0].vnode = 1;
     rows[1].vnode = 3;
     rows[0].obstacle = rows[1].obstacle = busy;
-    replicas[1].n_moves = replicas[2].n_moves = 1;
+    replicas[1].move_count = replicas[2].move_count = 1;
     expect_reason("vnode 1 from shard 1 to 2 (and 1 more): busy");
 }

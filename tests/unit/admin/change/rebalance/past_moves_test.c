@@ -1,4 +1,5 @@
 #include "admin/change/rebalance/past_moves.h"
+#include "tests/unit/admin/blank.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
@@ -8,33 +9,31 @@ enum { BUCKETS = 3 };
 /* One node that leads shard 1, where vnodes had no owner for 2, 5 and 90 ms. */
 struct cluster {
     struct admin_status status;
-    Torc__Wire__StatusReply reply;
-    Torc__Wire__ReplicaStatus replica, *replicas[1];
-    Torc__Wire__Outage outages[BUCKETS], *pointers[BUCKETS];
+    struct admin_node_report report;
+    struct admin_replica_report replica;
+    struct admin_outage outages[BUCKETS];
 };
 
 static void cluster_make(struct cluster *cluster, const uint64_t vnodes[BUCKETS])
 {
     static const uint32_t times_ms[BUCKETS] = {2, 5, 90};
     memset(cluster, 0, sizeof(*cluster));
-    torc__wire__status_reply__init(&cluster->reply);
-    torc__wire__replica_status__init(&cluster->replica);
+    blank_node(&cluster->report);
+    cluster->replica = admin_unreported;
     for (size_t i = 0; i < BUCKETS; i++) {
-        torc__wire__outage__init(&cluster->outages[i]);
+
         cluster->outages[i].ms = times_ms[i];
         cluster->outages[i].vnodes = vnodes[i];
-        cluster->pointers[i] = &cluster->outages[i];
     }
     cluster->replica.group = 1;
-    cluster->replica.n_outages = BUCKETS;
-    cluster->replica.outages = cluster->pointers;
+    cluster->replica.outage_count = BUCKETS;
+    cluster->replica.outages = cluster->outages;
     cluster->replica.uncompared = vnodes[0];
-    cluster->replicas[0] = &cluster->replica;
-    cluster->reply.node = cluster->reply.incarnation = 1;
-    cluster->reply.n_replicas = 1;
-    cluster->reply.replicas = cluster->replicas;
+    cluster->report.node = cluster->report.incarnation = 1;
+    cluster->report.replica_count = 1;
+    cluster->report.replicas = &cluster->replica;
     cluster->status.count = 1;
-    cluster->status.nodes[0].reply = &cluster->reply;
+    cluster->status.nodes[0].report = &cluster->report;
 }
 
 /* Median and worst time are those of all vnodes that left the shard. */
@@ -70,7 +69,7 @@ Test(past_moves, only_what_came_since)
     cr_assert_eq(past.vnodes, 8);
     cr_assert_eq(past.uncompared, 1);
     cr_assert_eq(admin_past_moves_worst_ms(&past), 5);
-    now.reply.incarnation++;
+    now.report.incarnation++;
     admin_past_moves_read(&now.status, &before.status, 0, &past);
     cr_assert_eq(past.vnodes, 13);
 }

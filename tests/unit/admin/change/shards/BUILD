@@ -6,5 +6,6 @@ torc_unit_test(
         "//admin/change/grow",
         "//admin/change/shards",
         "//tests/lib:mock_cluster",
+        "//tests/unit/admin:blank",
     ],
 )

@@ -12,6 +12,7 @@
 #include "lib/base/version.h"
 #include "ring/cluster/map.h"
 #include "tests/lib/mock_cluster.h"
+#include "tests/unit/admin/blank.h"
 
 /* The mock cluster has three nodes, the placement group, and shards 1 and 2. Shard 2 owns no vnode.
  * The nodes answer from `status`, and change `map` when a command asks them to. */
@@ -84,7 +85,7 @@ static void set_up(void)
         replies[i].trouble = no_text;
         replies[i].version = version;
         replies[i].initialised = 1;
-        status.nodes[i] = (struct admin_status_node){.address = addresses[i], .reply = &replies[i]};
+        status.nodes[i] = (struct admin_status_node){.address = addresses[i]};
     }
     for (uint32_t vnode = 0; vnode < VNODES; vnode++) {
         owners[vnode] = targets[vnode] = 1;
@@ -117,11 +118,15 @@ static void set_up(void)
 
 /* ---- Reading the status ---- */
 
-/* Returns the status, with the map as it is now. */
+/* Returns the status, with the map and the replies as they are now. */
 static const struct admin_status *looked(void)
 {
     admin_map_free(status.map);
     status.map = admin_map_read(&map);
+    for (uint32_t i = 0; i < NODES; i++) {
+        admin_report_free(status.nodes[i].report);
+        status.nodes[i].report = decoded(&replies[i]);
+    }
     return &status;
 }
 

@@ -1,11 +1,6 @@
 load("//tests:defs.bzl", "torc_unit_test")
 
 torc_unit_test(
-    name = "record_test",
-    deps = ["//admin/configure/access:record"],
-)
-
-torc_unit_test(
     name = "admission_test",
     deps = [
         "//admin/configure/access:admission",
@@ -15,5 +10,8 @@ torc_unit_test(
 
 torc_unit_test(
     name = "harm_test",
-    deps = ["//admin/configure/access"],
+    deps = [
+        "//admin/configure/access",
+        "//tests/unit/admin:blank",
+    ],
 )

@@ -1,4 +1,5 @@
 #include "admin/configure/access/harm.h"
+#include "tests/unit/admin/blank.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -7,7 +8,7 @@
 static const char *harm(const char *second_key)
 {
     static char text[512];
-    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
+    struct admin_router_report report = BLANK_ROUTER;
     report.clients = 7;
     struct admin_router list[] = {
         {.address = "a:7379", .key = "router", .report = &report},

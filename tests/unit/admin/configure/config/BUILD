@@ -12,6 +12,7 @@ exports_files(["sample.h"])
         deps = [
             "//admin/configure/config",
             "//admin/configure/config:survey",
+            "//tests/unit/admin:blank",
         ],
     )
     for name in [

@@ -5,6 +5,7 @@
 #define TORC_TESTS_UNIT_ADMIN_CONFIGURE_CONFIG_SAMPLE_H
 
 #include "admin/client/status.h"
+#include "tests/unit/admin/blank.h"
 
 enum { SAMPLE_NODES = 5 };
 
@@ -13,31 +14,25 @@ struct sample {
     struct cluster_map map;
 
     struct cluster_map_node nodes[SAMPLE_NODES];
-    Torc__Wire__StatusReply replies[SAMPLE_NODES];
-    uint8_t reports[SAMPLE_NODES][256];
+    struct admin_node_report reports[SAMPLE_NODES];
+    struct admin_config_report configs[SAMPLE_NODES];
+    struct admin_setting_report rows[SAMPLE_NODES];
 };
 
 /* `row` may be NULL. */
 static inline void sample_report(struct sample *sample, uint32_t node, uint64_t version,
-                                 Torc__Wire__SettingReport *row)
+                                 struct admin_setting_report *row)
 {
-    Torc__Wire__ConfigReport report = TORC__WIRE__CONFIG_REPORT__INIT;
-    report.version = version;
-    report.n_settings = row != NULL;
-    report.settings = &row;
-    uint8_t *bytes = sample->reports[node - 1];
-    sample->replies[node - 1].config =
-        (ProtobufCBinaryData){torc__wire__config_report__pack(&report, bytes), bytes};
+    if (row != NULL)
+        sample->rows[node - 1] = *row;
+    sample->configs[node - 1] =
+        (struct admin_config_report){version, "", &sample->rows[node - 1], row != NULL};
+    sample->reports[node - 1].config = &sample->configs[node - 1];
 }
 
-static inline Torc__Wire__SettingReport sample_row(const char *value, const char *source)
+static inline struct admin_setting_report sample_row(const char *value, const char *source)
 {
-    static char name[] = "log.level";
-    Torc__Wire__SettingReport row = TORC__WIRE__SETTING_REPORT__INIT;
-    row.name = name;
-    row.value = (char *)(uintptr_t)value;
-    row.source = (char *)(uintptr_t)source;
-    return row;
+    return (struct admin_setting_report){"log.level", value, source, .pending = "", .refusal = ""};
 }
 
 static inline void sample_init(struct sample *sample)
@@ -49,9 +44,9 @@ static inline void sample_init(struct sample *sample)
     sample->status.map = &sample->map;
     for (uint32_t i = 0; i < SAMPLE_NODES; i++) {
         sample->nodes[i] = (struct cluster_map_node){0};
-        torc__wire__status_reply__init(sample->status.nodes[i].reply = &sample->replies[i]);
-        sample->nodes[i].id = sample->replies[i].node = i + 1;
-        sample->replies[i].initialised = true;
+        sample->status.nodes[i].report = blank_node(&sample->reports[i]);
+        sample->nodes[i].id = sample->reports[i].node = i + 1;
+        sample->reports[i].initialised = true;
         sample_report(sample, i + 1, 1, NULL);
     }
 }

@@ -9,7 +9,7 @@ static struct admin_config_notes notes;
 
 Test(survey, local_values_get_a_note_only_if_they_differ)
 {
-    Torc__Wire__SettingReport row = sample_row("debug", "file");
+    struct admin_setting_report row = sample_row("debug", "file");
     sample_init(&sample);
     for (uint32_t node = 1; node < SAMPLE_NODES; node++)
         sample_report(&sample, node, 1, &row);
@@ -25,7 +25,7 @@ Test(survey, local_values_get_a_note_only_if_they_differ)
 Test(survey, a_process_with_older_settings_gets_no_note)
 {
     static char pending[] = "warn";
-    Torc__Wire__SettingReport row = sample_row("info", "default");
+    struct admin_setting_report row = sample_row("info", "default");
     row.pending = pending;
     sample_init(&sample);
     sample.map.config.version = 2;

@@ -7,12 +7,13 @@
 #include "admin/cli/text.h"
 #include "lib/base/version.h"
 #include "lib/wire/routers.h"
+#include "tests/unit/admin/blank.h"
 
 enum { NODES = 3, LOW = TORC_LEVEL_SERVED, HIGH = TORC_LEVEL_SERVED + 1 };
 
 static struct admin_status status;
 static struct admin_upgrade_options options;
-static Torc__Wire__StatusReply replies[NODES];
+static struct admin_node_report reports[NODES];
 static struct cluster_map map;
 static struct cluster_map_node nodes[NODES];
 static char addresses[NODES][32], text[4096];
@@ -34,15 +35,15 @@ static void set_up(void)
         nodes[i] = (struct cluster_map_node){0};
         nodes[i].id = i + 1;
         ADMIN_STORE(nodes[i].address, "%s", addresses[i]);
-        torc__wire__status_reply__init(&replies[i]);
-        replies[i].node = i + 1;
-        replies[i].trouble = no_text;
-        replies[i].version = version;
-        replies[i].level_min = TORC_LEVEL_MIN;
-        replies[i].level = LOW;
-        replies[i].level_max = HIGH;
+        blank_node(&reports[i]);
+        reports[i].node = i + 1;
+        reports[i].trouble = no_text;
+        reports[i].version = version;
+        reports[i].level_min = TORC_LEVEL_MIN;
+        reports[i].level = LOW;
+        reports[i].level_max = HIGH;
         status.nodes[i] =
-            (struct admin_status_node){.address = addresses[i], .reply = &replies[i], .id = i + 1};
+            (struct admin_status_node){.address = addresses[i], .report = &reports[i], .id = i + 1};
     }
 }
 
@@ -62,7 +63,7 @@ Test(upgrade, all_nodes_can_run_the_next_level, .init = set_up)
 Test(upgrade, a_raised_cluster_stays_as_it_is, .init = set_up)
 {
     map.feature_level = HIGH;
-    status.nodes[2].reply = NULL; /* Then it does not matter whether all nodes answer. */
+    status.nodes[2].report = NULL; /* Then it does not matter whether all nodes answer. */
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.from == HIGH && plan.to == HIGH && !plan.held_up);
     cr_assert_str_eq(text, "");
@@ -71,7 +72,7 @@ Test(upgrade, a_raised_cluster_stays_as_it_is, .init = set_up)
 /* A node that does not report its levels runs a version from before they existed. */
 Test(upgrade, an_older_node_is_named, .init = set_up)
 {
-    replies[1].level_min = replies[1].level_max = replies[1].level = 0;
+    reports[1].level_min = reports[1].level_max = reports[1].level = 0;
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.from == LOW && plan.to == LOW && plan.held_up);
     cr_assert_not_null(strstr(text, "node 2 at tcp://127.0.0.1:7002 runs torc 0.1.0, which knows "
@@ -82,8 +83,8 @@ Test(upgrade, an_older_node_is_named, .init = set_up)
 /* The cluster gets the highest level that all of its nodes support. */
 Test(upgrade, the_level_that_all_run_is_chosen, .init = set_up)
 {
-    replies[0].level_max = HIGH + 2;
-    replies[2].level_max = HIGH + 1;
+    reports[0].level_max = HIGH + 2;
+    reports[2].level_max = HIGH + 1;
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.from == LOW && plan.to == HIGH && plan.held_up);
     cr_assert_not_null(strstr(text, "node 2"));
@@ -96,12 +97,12 @@ Test(upgrade, an_old_cluster_is_raised_only_to_a_level_that_serves, .init = set_
 {
     map.feature_level = LOW - 3;
     cr_assert(judge().to == HIGH && !judge().held_up);
-    replies[0].level_max = LOW;
+    reports[0].level_max = LOW;
     cr_assert(judge().to == LOW && judge().held_up);
-    replies[0].level_max = LOW - 1;
+    reports[0].level_max = LOW - 1;
     cr_assert(judge().to == LOW - 3 && judge().held_up);
     for (size_t i = 0; i < NODES; i++)
-        replies[i].level_max = LOW - 3;
+        reports[i].level_max = LOW - 3;
     cr_assert(judge().to == LOW - 3 && judge().held_up);
     cr_assert_not_null(strstr(text, "install the newer torc"));
 }
@@ -111,9 +112,9 @@ Test(upgrade, an_old_cluster_is_raised_only_to_a_level_that_serves, .init = set_
 Test(upgrade, silent_and_damaged_nodes_prevent_it, .init = set_up)
 {
     static char damaged[] = "its state is damaged";
-    status.nodes[2].reply = NULL;
+    status.nodes[2].report = NULL;
     status.nodes[2].reason = "does not answer";
-    replies[0].trouble = damaged;
+    reports[0].trouble = damaged;
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.to == LOW && plan.held_up);
     cr_assert_not_null(strstr(text, "node 3 at tcp://127.0.0.1:7003 does not answer: start it"));
@@ -131,19 +132,17 @@ Test(upgrade, silent_and_damaged_nodes_prevent_it, .init = set_up)
 /* An older router would go on serving without what the level promises. */
 Test(upgrade, an_older_router_prevents_it_while_it_serves, .init = set_up)
 {
-    uint8_t bytes[64];
-    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
-    Torc__Wire__KnownRouter row = TORC__WIRE__KNOWN_ROUTER__INIT, *rows[] = {&row};
-    Torc__Wire__RouterTable table = TORC__WIRE__ROUTER_TABLE__INIT;
+    struct admin_router_report report = BLANK_ROUTER;
+    struct admin_router row = {.peer = "", .key = "", .report = &report};
+    struct admin_router_table table = BLANK_TABLE;
     char version[16], listen[] = "10.0.0.1:7379";
     snprintf(version, sizeof(version), "0.%d.2", LOW);
     report.version = version;
     report.listen = listen;
     row.state = WIRE_ROUTER_SERVING;
-    row.report = (ProtobufCBinaryData){torc__wire__router_report__pack(&report, bytes), bytes};
-    table.n_routers = 1;
-    table.routers = rows;
-    replies[0].routers = &table;
+    table.count = 1;
+    table.routers = &row;
+    reports[0].routers = &table;
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.to == LOW && plan.held_up);
     cr_assert_not_null(strstr(text, "the router at 10.0.0.1:7379 runs torc 0."));
@@ -152,7 +151,6 @@ Test(upgrade, an_older_router_prevents_it_while_it_serves, .init = set_up)
     cr_assert(judge().to == HIGH && text[0] == '\0');
     row.state = WIRE_ROUTER_SERVING;
     snprintf(version, sizeof(version), "0.%d.0", HIGH);
-    (void)torc__wire__router_report__pack(&report, bytes);
     cr_assert(judge().to == HIGH && text[0] == '\0');
 }
 

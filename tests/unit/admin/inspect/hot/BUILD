@@ -7,8 +7,3 @@ torc_unit_test(
         "//tests/unit/admin:mock",
     ],
 )
-
-torc_unit_test(
-    name = "merge_test",
-    deps = ["//admin/inspect/hot"],
-)

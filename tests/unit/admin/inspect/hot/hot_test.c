@@ -1,4 +1,4 @@
-#include "admin/inspect/hot/hot.h"
+#include "admin/client/hot.h"
 
 #include <criterion/criterion.h>
 

@@ -5,5 +5,6 @@ torc_unit_test(
     deps = [
         "//admin/inspect/rehearse",
         "//tests/lib:simple_map",
+        "//tests/unit/admin:blank",
     ],
 )

@@ -5,18 +5,21 @@
 #include <string.h>
 
 #include "tests/lib/simple_map.h"
+#include "tests/unit/admin/blank.h"
 
 enum { NODES = 5, GROUPS = 3, WAIT_MS = 60000, MIB = 1 << 20, SHARD_BYTES = 80 * MIB };
 
 static struct admin_view view;
 static struct admin_forecast forecast;
-static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__ReplicaStatus replicas[NODES][GROUPS], *pointers[NODES][GROUPS];
+static struct admin_node_report reports[NODES];
+static struct admin_replica_report replicas[NODES][GROUPS];
 
 static void add_replica(uint32_t at, uint32_t group)
 {
-    Torc__Wire__ReplicaStatus *replica = &replicas[at][group];
-    torc__wire__replica_status__init(pointers[at][replies[at].n_replicas++] = replica);
+    struct admin_replica_report *replica = &replicas[at][group];
+    *replica = admin_unreported;
+    if (reports[at].replica_count++ == 0) /* The groups of a node follow each other. */
+        reports[at].replicas = replica;
     replica->group = group;
     replica->replica = view.map.groups[group].replicas[at].id;
     replica->role = at == 0 ? CONSENSUS_LEADER : CONSENSUS_FOLLOWER;
@@ -32,14 +35,14 @@ static void start(void)
     simple_map_init(&view.map, NODES, GROUPS - 1, 4 /* vnode_bits */);
     view.status.count = NODES;
     for (uint32_t at = 0; at < NODES; at++) {
-        torc__wire__status_reply__init(&replies[at]);
-        replies[at].node = at + 1;
-        replies[at].replicas = pointers[at];
-        replies[at].replace_after_ms = WAIT_MS;
-        replies[at].processors = 1;
-        replies[at].disk_needed_bytes = MIB;
-        replies[at].disk_free_bytes = UINT64_C(1000) * MIB;
-        view.replies[at] = view.status.nodes[at].reply = &replies[at];
+        blank_node(&reports[at]);
+        reports[at].node = at + 1;
+
+        reports[at].replace_after_ms = WAIT_MS;
+        reports[at].processors = 1;
+        reports[at].disk_needed_bytes = MIB;
+        reports[at].disk_free_bytes = UINT64_C(1000) * MIB;
+        view.reports[at] = view.status.nodes[at].report = &reports[at];
         for (uint32_t group = 0; group < GROUPS && at < 3; group++)
             add_replica(at, group);
     }
@@ -61,7 +64,7 @@ static void lose(uint32_t node)
 
 static void take_down(uint32_t node)
 {
-    view.replies[node - 1] = view.status.nodes[node - 1].reply = NULL;
+    view.reports[node - 1] = view.status.nodes[node - 1].report = NULL;
     view.liveness[node - 1] = CLUSTER_SILENT;
 }
 
@@ -81,9 +84,7 @@ Test(forecast, copies_take_the_time_of_the_slowest_sender)
     cr_assert(forecast.begins_ms == WAIT_MS && forecast.ends_ms == WAIT_MS + 10000);
     cr_assert_eq(view.map.groups[1].replica_count, 3, "the view stays as it is");
 
-    Torc__Wire__Counter rate = {.name = (char[]){"rebuild_rate_max"}, .value = MIB};
-    replies[1].counters = (Torc__Wire__Counter *[]){&rate};
-    replies[1].n_counters = 1;
+    reports[1].rebuild_rate_max = MIB;
     lose(3);
     cr_assert_eq(forecast.ends_ms, WAIT_MS + 80000);
 }
@@ -99,12 +100,12 @@ Test(forecast, copies_of_one_sender_add_up)
 /* Node 4 has room for exactly one shard, and node 5 for none. */
 Test(forecast, a_replica_without_room_waits)
 {
-    replies[3].disk_free_bytes = UINT64_C(2) * (SHARD_BYTES + MIB);
-    replies[4].disk_free_bytes = replies[3].disk_free_bytes - 1;
+    reports[3].disk_free_bytes = UINT64_C(2) * (SHARD_BYTES + MIB);
+    reports[4].disk_free_bytes = reports[3].disk_free_bytes - 1;
     lose(3);
     cr_assert(forecast.full_count == 1 && forecast.nodes[4].missing == 1);
     cr_assert_eq(forecast.replicas[forecast.replica_count - 1].wait, ADMIN_WAIT_ROOM);
-    replies[3].disk_free_bytes *= 2;
+    reports[3].disk_free_bytes *= 2;
     lose(3);
     cr_assert(forecast.wait_count + forecast.full_count == 0 && forecast.nodes[4].bytes == 0);
 }
@@ -112,9 +113,9 @@ Test(forecast, a_replica_without_room_waits)
 /* Its silence counts towards replace_after, and it neither votes nor gets replicas. */
 Test(forecast, a_node_that_is_down_stays_down)
 {
-    Torc__Wire__SilentPeer silent = {.node = 3, .silent_ms = 45000, .unheard_ms = 1 + 45000};
-    replies[0].silent_peers = (Torc__Wire__SilentPeer *[]){&silent};
-    replies[0].n_silent_peers = 1;
+    struct admin_silence silent = {.node = 3, .silent_ms = 45000, .unheard_ms = 1 + 45000};
+    reports[0].silent_peers = &silent;
+    reports[0].silent_count = 1;
     take_down(3);
     lose(4);
     cr_assert(forecast.begins_ms == 15000 && forecast.nodes[4].rebuilds == GROUPS);
@@ -144,7 +145,7 @@ Test(forecast, waiting_replicas_have_a_reason)
     view.map.nodes[0].host[0] = view.map.nodes[4].host[0] = 'a';
     lose(3);
     expect_all_wait(ADMIN_WAIT_SPREAD);
-    replies[2].replace_after_ms = 0; /* Node 3 may be the next leader. */
+    reports[2].replace_after_ms = 0; /* Node 3 may be the next leader. */
     lose(1);
     expect_all_wait(ADMIN_WAIT_OPERATOR);
 }
@@ -164,15 +165,13 @@ Test(forecast, a_copy_under_way_counts_once)
 /* The map still has the voters 1, 2 and 3, while the log swaps node 3 for node 4. */
 Test(forecast, a_swap_needs_both_majorities)
 {
-    Torc__Wire__Replica members[4], *list[4];
+    struct consensus_member *members = replicas[0][1].members.list;
     for (uint32_t i = 0; i < 4; i++) {
-        torc__wire__replica__init(list[i] = &members[i]);
-        members[i].id = members[i].node = i + 1;
+        members[i].replica = members[i].node = i + 1;
         members[i].voter = true;
     }
-    members[2].leaving = members[3].joining = true;
-    replicas[0][1].members = list;
-    replicas[0][1].n_members = 4;
+    replicas[0][1].members.swap = (struct consensus_swap){.joining = 4, .leaving = 3};
+    replicas[0][1].members.count = 4;
     take_down(4);
     lose(3);
     cr_assert_eq(forecast.stop_count, 0);

@@ -3,7 +3,10 @@ load("//tests:defs.bzl", "torc_unit_test")
 [
     torc_unit_test(
         name = name,
-        deps = ["//admin/inspect/status"],
+        deps = [
+            "//admin/inspect/status",
+            "//tests/unit/admin:blank",
+        ],
     )
     for name in [
         "health_test",
@@ -22,6 +25,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         name = name,
         deps = [
             "//admin/inspect/status",
+            "//tests/unit/admin:blank",
             "//tests/unit/admin:sent",
         ],
     )
@@ -39,7 +43,10 @@ torc_unit_test(
         "settings_test.c",
         "//tests/unit/admin/configure/config:sample.h",
     ],
-    deps = ["//admin/inspect/status"],
+    deps = [
+        "//admin/inspect/status",
+        "//tests/unit/admin:blank",
+    ],
 )
 
 torc_unit_test(

@@ -6,6 +6,7 @@
 #include "admin/client/keys.h"
 #include "admin/inspect/status/health.h"
 #include "lib/wire/troubles.h"
+#include "tests/unit/admin/blank.h"
 #include "tests/unit/admin/site.h"
 
 static struct admin_text text;
@@ -83,10 +84,10 @@ Test(advice, a_development_cluster_that_is_down_gets_the_command_that_starts_it)
 Test(advice, a_dead_machine_and_a_new_one_get_the_same_command)
 {
     static struct admin_health health;
-    Torc__Wire__StatusReply fresh = TORC__WIRE__STATUS_REPLY__INIT;
+    struct admin_node_report fresh = BLANK_NODE;
     site_make(3, 1, 3);
     site.status.nodes[site.status.count++] =
-        (struct admin_status_node){.address = "tcp://db4:7401", .reply = &fresh};
+        (struct admin_status_node){.address = "tcp://db4:7401", .report = &fresh};
     admin_health_judge(&site.status, &health);
     cr_assert_str_eq(health.problems[0].text, "the node at tcp://db4:7401 is new: `torc-admin grow "
                                               "tcp://db4:7401` takes it in");

@@ -42,12 +42,12 @@ Test(status_balancer, there_is_no_line_while_it_is_off, .init = set_up)
 Test(status_balancer, only_the_leader_of_shard_0_tells_the_state, .init = set_up)
 {
     static char state[] = "of_a_later_version", text[] = "it waits for the moon";
-    Torc__Wire__BalancerStatus told = TORC__WIRE__BALANCER_STATUS__INIT;
+    struct admin_balancer_report told = {.state = "", .text = ""};
     told.state = state;
     told.text = text;
     told.left_ms = 5000;
     told.most_per_mille = 1500;
-    replies[0].balancer = &told;
+    reports[0].balancer = &told;
     set_mode(CLUSTER_AUTO_ON);
     map.balancing.automatic.window_from_minute = 22 * 60;
     map.balancing.automatic.window_to_minute = 5;

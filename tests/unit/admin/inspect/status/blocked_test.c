@@ -6,6 +6,7 @@
 
 #include "admin/inspect/status/health.h"
 #include "lib/base/version.h"
+#include "tests/unit/admin/blank.h"
 #include "tests/unit/admin/sent.h"
 
 enum { NODES = 4, REPLACE_AFTER_MS = 60000 };
@@ -14,9 +15,9 @@ static struct cluster_map map;
 static struct admin_status status;
 static struct admin_health health;
 static struct admin_blocked blocked[CLUSTER_MAP_NODES_MAX];
-static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__ReplicaStatus leaders[2], *leader_pointers[2];
-static Torc__Wire__SilentPeer silent[NODES], *silent_pointers[NODES];
+static struct admin_node_report reports[NODES];
+static struct admin_replica_report leaders[2];
+static struct admin_silence silent[NODES];
 
 static void start(void)
 {
@@ -25,24 +26,24 @@ static void start(void)
     map.feature_level = TORC_LEVEL_MAX;
     status.count = NODES;
     for (uint32_t i = 0; i < NODES; i++) {
-        torc__wire__status_reply__init(&replies[i]);
-        replies[i].node = i + 1;
-        replies[i].initialised = true;
-        replies[i].uptime_ms = 10 * (uint64_t)REPLACE_AFTER_MS;
+        blank_node(&reports[i]);
+        reports[i].node = i + 1;
+        reports[i].initialised = true;
+        reports[i].uptime_ms = 10 * (uint64_t)REPLACE_AFTER_MS;
         status.nodes[i] = (struct admin_status_node){
-            .address = map.nodes[i].address, .reply = &replies[i], .id = i + 1};
+            .address = map.nodes[i].address, .report = &reports[i], .id = i + 1};
     }
     for (uint32_t group = 0; group < 2; group++) {
         map.groups[group].replica_count = 3;
-        torc__wire__replica_status__init(leader_pointers[group] = &leaders[group]);
+        leaders[group] = admin_unreported;
         leaders[group].group = group;
         leaders[group].role = CONSENSUS_LEADER;
         leaders[group].serving = true;
     }
-    replies[0].replicas = leader_pointers;
-    replies[0].n_replicas = 2;
-    replies[0].silent_peers = silent_pointers;
-    replies[0].replace_after_ms = REPLACE_AFTER_MS;
+    reports[0].replicas = leaders;
+    reports[0].replica_count = 2;
+    reports[0].silent_peers = silent;
+    reports[0].replace_after_ms = REPLACE_AFTER_MS;
 }
 
 static void finish(void)
@@ -53,14 +54,14 @@ static void finish(void)
 
 TestSuite(blocked, .init = start, .fini = finish);
 
-static Torc__Wire__SilentPeer *silence(uint32_t node, uint64_t ms)
+static struct admin_silence *silence(uint32_t node, uint64_t ms)
 {
-    Torc__Wire__SilentPeer *peer = &silent[replies[0].n_silent_peers];
-    torc__wire__silent_peer__init(silent_pointers[replies[0].n_silent_peers++] = peer);
+    struct admin_silence *peer = &silent[reports[0].silent_count++];
+    *peer = (struct admin_silence){0};
     peer->node = node;
     peer->silent_ms = ms;
     peer->unheard_ms = 1 + ms;
-    status.nodes[node - 1].reply = NULL;
+    status.nodes[node - 1].report = NULL;
     status.nodes[node - 1].reason = "does not answer";
     return peer;
 }
@@ -76,8 +77,8 @@ static size_t find(void)
 
 Test(blocked, a_node_that_another_node_hears_needs_no_replacement)
 {
-    Torc__Wire__SilentPeer *cut = silence(3, REPLACE_AFTER_MS);
-    replies[3].disk_full = true;
+    struct admin_silence *cut = silence(3, REPLACE_AFTER_MS);
+    reports[3].disk_full = true;
     cut->unheard_ms = 1 + 100;
     cr_assert_eq(find(), 0);
     cut->unheard_ms = 1 + REPLACE_AFTER_MS;
@@ -87,9 +88,9 @@ Test(blocked, a_node_that_another_node_hears_needs_no_replacement)
 /* A silent node is blocked only when it is overdue, and no other node can take its replicas. */
 Test(blocked, a_dead_node_needs_a_free_one)
 {
-    Torc__Wire__SilentPeer *dead = silence(3, REPLACE_AFTER_MS);
+    struct admin_silence *dead = silence(3, REPLACE_AFTER_MS);
     cr_assert_eq(find(), 0);
-    replies[3].disk_full = true;
+    reports[3].disk_full = true;
     cr_assert_eq(find(), 1);
     cr_assert(blocked[0].node == 3 && blocked[0].replicas == 2 && blocked[0].group == 0 &&
               blocked[0].obstacle == CLUSTER_NO_NODE);
@@ -97,9 +98,9 @@ Test(blocked, a_dead_node_needs_a_free_one)
     cr_assert(last->code == ADMIN_REPLACEMENT_BLOCKED && last->node == 3 && last->group == 0);
     cr_assert_not_null(strstr(last->text, "cannot move 2 replicas from node 3"), "%s", last->text);
 
-    replies[0].replace_after_ms = 0;
+    reports[0].replace_after_ms = 0;
     cr_assert_eq(find(), 0);
-    replies[0].replace_after_ms = REPLACE_AFTER_MS;
+    reports[0].replace_after_ms = REPLACE_AFTER_MS;
     dead->unheard_ms--;
     cr_assert_eq(find(), 0);
 }
@@ -107,11 +108,11 @@ Test(blocked, a_dead_node_needs_a_free_one)
 /* The leader has not heard the restarted node yet, but nothing is wrong any more. */
 Test(blocked, a_node_that_returns_is_not_blocked)
 {
-    replies[3].disk_full = true;
+    reports[3].disk_full = true;
     (void)silence(3, REPLACE_AFTER_MS);
-    status.nodes[2].reply = &replies[2];
+    status.nodes[2].report = &reports[2];
     cr_assert_eq(find(), 1, "the node is cut off from the leader");
-    replies[2].uptime_ms = 100;
+    reports[2].uptime_ms = 100;
     cr_assert_eq(find(), 0);
 }
 

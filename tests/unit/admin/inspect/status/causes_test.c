@@ -54,7 +54,7 @@ Test(causes, a_router_that_fails_elsewhere_is_a_cause_of_its_own)
 Test(causes, an_outage_is_told_with_its_cause_and_comes_first)
 {
     site_make(6, 1, 3);
-    site.replies[5].clock_ahead_ms = 9000;
+    site.reports[5].clock_ahead_ms = 9000;
     site_stop_machine(2);
     site_stop_machine(3);
     SAYS(

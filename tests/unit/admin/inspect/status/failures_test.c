@@ -8,20 +8,20 @@
 
 static struct admin_status status;
 static struct admin_health health;
-static Torc__Wire__ReplicaStatus leader = {.group = 1, .role = CONSENSUS_LEADER, .serving = true};
-static Torc__Wire__ReplicaStatus *replicas[] = {&leader};
-static Torc__Wire__StatusReply reply = {
-    .node = 1, .uptime_ms = 60000, .replicas = replicas, .n_replicas = 1};
+static struct admin_replica_report leader = {.group = 1, .role = CONSENSUS_LEADER, .serving = true};
+static struct admin_node_report report = {
+    .node = 1, .uptime_ms = 60000, .replicas = &leader, .replica_count = 1};
 static Torc__Wire__ShardFailures failures = {.group = 1}, *pointers[] = {&failures};
-static Torc__Wire__RouterReport reports[] = {{.failures = pointers, .n_failures = 1},
-                                             {.failures = pointers}};
+static const Torc__Wire__RouterReport message = {.failures = pointers, .n_failures = 1};
+static struct admin_router_report reports[] = {{.message = &message, .failure_count = 1},
+                                               {.message = &message}};
 static struct admin_router list[] = {{.address = "a:1", .report = &reports[0]},
                                      {.address = "b:1", .report = &reports[1]}};
 
 static enum admin_health_state judge(void)
 {
     status.count = 1;
-    status.nodes[0].reply = &reply;
+    status.nodes[0].report = &report;
     admin_health_clear(&health);
     admin_failures_judge(&status, &(struct admin_routers){.list = list, .count = 2}, &health);
     return health.state;
@@ -37,7 +37,7 @@ static void expect(size_t index, enum admin_code code, const char *text)
 Test(admin_failures, timeouts_are_one_problem_for_all_routers_and_need_no_cause)
 {
     failures.reads = 3;
-    reports[1].n_failures = 1;
+    reports[1].failure_count = 1;
     cr_assert(judge() == ADMIN_UNAVAILABLE && health.count == 1);
     expect(0, ADMIN_COMMANDS_FAILING, "a:1 and 1 more (6 reads and 0 writes");
     expect(0, ADMIN_COMMANDS_FAILING, "no cause is known");
@@ -50,11 +50,11 @@ Test(admin_failures, timeouts_are_one_problem_for_all_routers_and_need_no_cause)
 
 Test(admin_failures, a_broken_link_is_a_problem_and_a_cause)
 {
-    reports[0].proxied_nodes = &reply.node;
-    reports[0].n_proxied_nodes = 1;
+    reports[0].proxied_nodes = &report.node;
+    reports[0].proxied_count = 1;
     judge();
     expect(1, ADMIN_COMMANDS_FAILING, "a broken link");
-    reports[0].n_failures = 0;
+    reports[0].failure_count = 0;
     cr_assert_eq(judge(), ADMIN_DEGRADED);
     expect(0, ADMIN_ROUTER_LINK_DOWN, "node 1 answers the router at a:1 only through");
 }

@@ -8,13 +8,14 @@
 #include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/order_codec.h"
+#include "tests/unit/admin/blank.h"
 
 enum { NODES = 3 };
 
 static struct admin_status status;
 static struct admin_health health;
-static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__ReplicaStatus reported[NODES], *pointers[NODES];
+static struct admin_node_report reports[NODES];
+static struct admin_replica_report reported[NODES];
 static struct cluster_map map;
 static struct cluster_map_group
     groups[2]; /* The map has only the first, unless a test adds the second. */
@@ -43,24 +44,24 @@ static void set_up(void)
         replicas[i].id = 10 + i;
         replicas[i].node = i + 1;
 
-        torc__wire__replica_status__init(&reported[i]);
+        reported[i] = admin_unreported;
         reported[i].role = i == 0 ? 3 : 1;
         reported[i].serving = i == 0;
         reported[i].trouble = no_text;
-        pointers[i] = &reported[i];
-        torc__wire__status_reply__init(&replies[i]);
-        replies[i].node = i + 1;
-        replies[i].initialised = 1;
-        replies[i].n_replicas = 1;
-        replies[i].replicas = &pointers[i];
+
+        blank_node(&reports[i]);
+        reports[i].node = i + 1;
+        reports[i].initialised = 1;
+        reports[i].replica_count = 1;
+        reports[i].replicas = &reported[i];
         status.nodes[i] =
-            (struct admin_status_node){.address = "tcp://127.0.0.1:7380", .reply = &replies[i]};
+            (struct admin_status_node){.address = "tcp://127.0.0.1:7380", .report = &reports[i]};
     }
 }
 
 static void silence(uint32_t node)
 {
-    status.nodes[node - 1].reply = NULL;
+    status.nodes[node - 1].report = NULL;
     status.nodes[node - 1].reason = "does not answer";
     status.nodes[node - 1].failure = ADMIN_FAILURE_SILENT;
     status.nodes[node - 1].id = node;
@@ -90,7 +91,7 @@ static void expect_code(const char *code, uint32_t node, uint32_t in_group,
 static struct cluster_map_node *map_nodes(size_t count)
 {
     static struct cluster_map_node nodes[NODES + 1];
-    static Torc__Wire__StatusReply fourth = TORC__WIRE__STATUS_REPLY__INIT;
+    static struct admin_node_report fourth = BLANK_NODE;
     static char address[] = "tcp://127.0.0.1:7384";
     for (uint32_t i = 0; i < count; i++) {
         nodes[i] = (struct cluster_map_node){0};
@@ -101,7 +102,7 @@ static struct cluster_map_node *map_nodes(size_t count)
     status.count = map.node_count = (uint32_t)count;
     fourth.node = NODES + 1;
     fourth.initialised = 1;
-    status.nodes[NODES] = (struct admin_status_node){.address = address, .reply = &fourth};
+    status.nodes[NODES] = (struct admin_status_node){.address = address, .report = &fourth};
     return nodes;
 }
 
@@ -198,32 +199,31 @@ Test(health, a_new_shard_without_a_leader_is_no_outage, .init = set_up)
 Test(health, the_new_shard_of_a_grow_is_no_outage, .init = set_up)
 {
 
-    static Torc__Wire__ReplicaStatus second[NODES], *two[NODES][2];
+    static struct admin_replica_report two[NODES][2];
     groups[1] = groups[0];
     groups[1].id = 1;
     map.group_count = 2;
     targets[0] = 1;
     map.order.state = CLUSTER_ORDER_RUNNING;
     for (uint32_t i = 0; i < NODES; i++) {
-        second[i] = reported[1];
-        second[i].group = 1;
-        two[i][0] = &reported[i];
-        two[i][1] = &second[i];
-        replies[i].n_replicas = 2;
-        replies[i].replicas = two[i];
+        two[i][0] = reported[i];
+        two[i][1] = reported[1];
+        two[i][1].group = 1;
+        reports[i].replica_count = 2;
+        reports[i].replicas = two[i];
     }
-    second[2].trouble = (char *)(uintptr_t) "it is being built";
+    two[2][1].trouble = (char *)(uintptr_t) "it is being built";
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
-    second[0].role = reported[0].role;
-    second[0].serving = true;
-    second[0].decided = second[1].decided = 2;
+    two[0][1].role = reported[0].role;
+    two[0][1].serving = true;
+    two[0][1].decided = two[1][1].decided = 2;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
     owners[0] = 1;
     expect_code("group_degraded", 3, 1, ADMIN_DEGRADED);
     owners[0] = 0;
-    second[0].serving = false;
+    two[0][1].serving = false;
     expect_code("group_leaderless", ADMIN_NO_NODE, 1, ADMIN_UNAVAILABLE);
 }
 
@@ -270,14 +270,14 @@ Test(health, a_shard_that_lacks_a_voter_degrades, .init = set_up)
 {
     groups[0].order = 1;
     replicas[0].voter = replicas[1].voter = true;
-    replies[2].n_replicas = 0;
+    reports[2].replica_count = 0;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
     cr_assert_not_null(strstr(health.problems[0].text, "shard 0 has 2 of its 3 voters"), "%s",
                        health.problems[0].text);
     expect_code("group_degraded", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
 
-    replies[2].n_replicas = 1;
+    reports[2].replica_count = 1;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED, "a learner is no voter");
 
@@ -299,18 +299,18 @@ Test(health, a_replica_that_moves_takes_no_vote_away, .init = set_up)
 /* A disk is reported as nearly full before it is full, with the free and the needed space. */
 Test(health, disks_are_judged, .init = set_up)
 {
-    replies[2].disk_needed_bytes = UINT64_C(2) << 30;
-    replies[2].disk_free_bytes = UINT64_C(4) << 30;
+    reports[2].disk_needed_bytes = UINT64_C(2) << 30;
+    reports[2].disk_free_bytes = UINT64_C(4) << 30;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
-    replies[2].disk_free_bytes = UINT64_C(3) << 30;
+    reports[2].disk_free_bytes = UINT64_C(3) << 30;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
     cr_assert_not_null(strstr(health.problems[0].text, "nearly full: 3.0 GiB are free"), "%s",
                        health.problems[0].text);
     expect_code("disk_low", 3, NONE, ADMIN_DEGRADED);
-    replies[2].disk_free_bytes = UINT64_C(1) << 30;
-    replies[2].disk_full = 1;
+    reports[2].disk_free_bytes = UINT64_C(1) << 30;
+    reports[2].disk_full = 1;
     expect_code("disk_full", 3, NONE, ADMIN_DEGRADED);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
     cr_assert_not_null(strstr(health.problems[0].text, "1.0 GiB are free and it needs 2.0 GiB"),
@@ -340,13 +340,13 @@ Test(health, mapless_nodes_are_told_apart, .init = set_up)
     memcpy(node.storage.bytes, storages[0], WIRE_ID_SIZE);
     map.node_count = 1;
     map.nodes = &node;
-    replies[2].initialised = 0;
-    replies[2].storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = storages[0]};
+    reports[2].initialised = 0;
+    memcpy(&reports[2].storage, storages[0], WIRE_ID_SIZE);
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
     cr_assert_not_null(strstr(health.problems[0].text, "repeat the same `init`"));
     cr_assert_null(strstr(health.problems[0].text, "lost"), "%s", health.problems[0].text);
-    replies[2].storage.data = storages[1];
+    memcpy(&reports[2].storage, storages[1], WIRE_ID_SIZE);
     expect_code("node_mapless", 3, NONE, ADMIN_DEGRADED);
     cr_assert_not_null(strstr(health.problems[0].text, "formatted again after its data was lost"));
     cr_assert_null(strstr(health.problems[0].text, "repeat"), "%s", health.problems[0].text);
@@ -385,9 +385,9 @@ Test(health, refusals_are_not_blamed_on_the_addresses, .init = set_up)
 Test(health, a_starting_node_gets_time_to_check_its_clock, .init = set_up)
 {
     static char why[] = "it hears no other node";
-    replies[1].no_time = why;
+    reports[1].no_time = why;
     expect_advice("only just started");
-    replies[1].uptime_ms = 60000;
+    reports[1].uptime_ms = 60000;
     expect_code("time_unknown", 2, NONE, ADMIN_DEGRADED);
     cr_assert_null(strstr(health.problems[0].text, "only just started"));
 }
@@ -417,15 +417,15 @@ Test(health, paused_moves_are_noted, .init = set_up)
 Test(health, a_copy_that_differs_is_named, .init = set_up)
 {
 
-    static Torc__Wire__MoveStatus move, *moves[] = {&move};
+    static struct admin_move_report move;
 
-    torc__wire__move_status__init(&move);
+    move = (struct admin_move_report){.obstacle = ""};
     map.moves.paused = true;
     move.vnode = 17;
     move.from = 1;
     move.to = 4;
-    reported[0].moves = moves;
-    reported[0].n_moves = 1;
+    reported[0].moves = &move;
+    reported[0].move_count = 1;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
     move.differs = 1;
@@ -454,7 +454,7 @@ Test(health, problems_are_bounded, .init = set_up)
  * version may send a code that is unknown. */
 Test(health, troubles_have_codes_in_all_versions, .init = set_up)
 {
-    static Torc__Wire__Generation generation = TORC__WIRE__GENERATION__INIT;
+
     static const struct {
         enum wire_trouble trouble;
         const char *code;
@@ -471,9 +471,9 @@ Test(health, troubles_have_codes_in_all_versions, .init = set_up)
             WIRE_TROUBLE_SET(&reported[1], cases[i].trouble);
             reported[1].trouble_code = version == 1 ? cases[i].trouble : unknown;
             reported[1].lost = cases[i].lost;
-            reported[1].generation = cases[i].runs ? &generation : NULL;
+            reported[1].has_generation = cases[i].runs;
             reported[1].trouble_since_ms = cases[i].runs;
-            replies[1].disk_full = cases[i].is_full;
+            reports[1].disk_full = cases[i].is_full;
             admin_health_judge(&status, &health);
             /* A full disk is also a problem of its node, which comes first. */
             const struct admin_problem *problem = &health.problems[cases[i].is_full];
@@ -481,67 +481,63 @@ Test(health, troubles_have_codes_in_all_versions, .init = set_up)
             cr_assert_str_eq(admin_code_row(problem->code)->code, cases[i].code);
         }
         for (uint64_t has_map = 0; has_map <= 1; has_map++) {
-            WIRE_TROUBLE_SET(&replies[2],
+            WIRE_TROUBLE_SET(&reports[2],
                              has_map ? WIRE_TROUBLE_REMOVED : WIRE_TROUBLE_STATE_DAMAGED);
-            replies[2].trouble_code = version == 1 ? replies[2].trouble_code : unknown;
-            replies[2].map_version = has_map;
+            reports[2].trouble_code = version == 1 ? reports[2].trouble_code : unknown;
+            reports[2].map_version = has_map;
             expect_code(has_map ? "node_removed" : "state_damaged", 3, NONE, ADMIN_DEGRADED);
         }
     }
-    WIRE_TROUBLE_SET(&replies[2], WIRE_TROUBLE_RETIRED);
+    WIRE_TROUBLE_SET(&reports[2], WIRE_TROUBLE_RETIRED);
     expect_code("node_inactive", 3, NONE, ADMIN_DEGRADED);
 }
 
 Test(health, measures_of_a_node_have_codes, .init = set_up)
 {
-    static Torc__Wire__Rebuild rebuild = TORC__WIRE__REBUILD__INIT;
-    static Torc__Wire__SilentPeer peer = TORC__WIRE__SILENT_PEER__INIT, *peers[] = {&peer};
+    static struct admin_rebuild rebuild = {0};
+    static struct admin_silence peer = {0};
     static char why[] = "it hears no other clock";
-    replies[1].slow = 1;
+    reports[1].slow = 1;
     expect_code("node_slow", 2, NONE, ADMIN_DEGRADED);
-    replies[1].clock_ahead_ms = -2001;
+    reports[1].clock_ahead_ms = -2001;
     expect_code("clock_wrong", 2, NONE, ADMIN_DEGRADED);
-    replies[1].no_time = why;
+    reports[1].no_time = why;
     expect_code("time_unknown", 2, NONE, ADMIN_DEGRADED);
-    replies[1].refuses_requesters = 1;
+    reports[1].refuses_requesters = 1;
     expect_code("requesters_refused", 2, NONE, ADMIN_DEGRADED);
-    static char unseen_name[] = "state_calls_unseen";
-    static Torc__Wire__Counter unseen = TORC__WIRE__COUNTER__INIT, *counters[] = {&unseen};
-    unseen.name = unseen_name;
-    unseen.value = 1;
-    replies[1].counters = counters;
-    replies[1].n_counters = 1;
+
+    reports[1].state_calls_unseen = 1;
     expect_code("state_calls_unseen", 2, NONE, ADMIN_DEGRADED);
     reported[1].count_differs = 1;
     expect_code("replica_differs", 2, 0, ADMIN_DEGRADED);
     reported[1].rebuild = &rebuild;
     expect_code("node_copying", 2, NONE, ADMIN_DEGRADED);
     peer.node = 3;
-    replies[1].silent_peers = peers;
-    replies[1].n_silent_peers = 1;
-    replies[2].uptime_ms = 60000;
+    reports[1].silent_peers = &peer;
+    reports[1].silent_count = 1;
+    reports[2].uptime_ms = 60000;
     expect_code("link_down", 3, NONE, ADMIN_DEGRADED);
 }
 
 Test(health, a_slow_node_names_its_cause, .init = set_up)
 {
     static char cause[] = "read";
-    replies[1].slow = 1;
-    replies[1].slow_cause = cause;
-    replies[1].slow_wait_ms = 900;
+    reports[1].slow = 1;
+    reports[1].slow_cause = cause;
+    reports[1].slow_wait_ms = 900;
     expect_code("node_slow", 2, NONE, ADMIN_DEGRADED);
     cr_assert_not_null(strstr(health.problems[0].text, "a read takes 900 ms; check the disk"));
 }
 
 Test(health, a_link_with_a_proxy_is_reported_once, .init = set_up)
 {
-    static Torc__Wire__SilentPeer peer = {.node = 3}, *peers[] = {&peer};
-    replies[1].proxied_nodes = &peer.node;
-    replies[1].n_proxied_nodes = 1;
-    replies[2].uptime_ms = 60000;
+    static struct admin_silence peer = {.node = 3};
+    reports[1].proxied_nodes = &peer.node;
+    reports[1].proxied_count = 1;
+    reports[2].uptime_ms = 60000;
     expect_code("link_down", 3, NONE, ADMIN_DEGRADED);
-    replies[1].silent_peers = peers;
-    replies[1].n_silent_peers = 1;
+    reports[1].silent_peers = &peer;
+    reports[1].silent_count = 1;
     expect_code("link_down", 3, NONE, ADMIN_DEGRADED);
     cr_assert_eq(health.count, 1);
 }
@@ -560,20 +556,19 @@ Test(health, measures_of_a_leader_have_codes, .init = set_up)
 /* A leader may send its members without their lags. */
 Test(health, a_voter_that_is_behind_is_a_problem, .init = set_up)
 {
-    uint64_t catch_up_ms[NODES] = {0, 4999, 29000};
-    Torc__Wire__Replica logged[NODES], *members[NODES];
+    struct consensus_member *logged = reported[0].members.list;
+    reported[0].catch_up_ms[1] = 4999;
+    reported[0].catch_up_ms[2] = 29000;
     for (uint32_t i = 0; i < NODES; i++) {
         reported[i].replica = replicas[i].id;
         replicas[i].voter = true;
-        logged[i] = (Torc__Wire__Replica){.id = replicas[i].id, .node = i + 1, .voter = true};
-        members[i] = &logged[i];
+        logged[i] =
+            (struct consensus_member){.replica = replicas[i].id, .node = i + 1, .voter = true};
     }
-    reported[0].members = members;
-    reported[0].n_members = NODES;
+    reported[0].members.count = NODES;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
-    reported[0].catch_up_ms = catch_up_ms;
-    reported[0].n_catch_up_ms = NODES;
+    reported[0].catch_up_count = NODES;
     expect_code("replica_behind", 3, 0, ADMIN_DEGRADED);
     cr_assert_eq(health.count, 1);
     cr_assert_not_null(strstr(health.problems[0].text, "node 3 needs about 29"));
@@ -598,7 +593,7 @@ Test(health, facts_of_the_map_have_codes, .init = set_up)
 Test(health, a_recovery_is_unfinished_until_the_map_says_otherwise, .init = set_up)
 {
 
-    replies[1].hold = 1;
+    reports[1].hold = 1;
     expect_code("recovery_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
     map.recovery.begun = map.recovery.ended = 1;
     admin_health_judge(&status, &health);
@@ -609,10 +604,10 @@ Test(health, a_recovery_is_unfinished_until_the_map_says_otherwise, .init = set_
 
 Test(health, users_without_keys_are_a_problem_unless_the_nodes_are_insecure, .init = set_up)
 {
-    replies[1].has_unguarded_users = true;
+    reports[1].has_unguarded_users = true;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
-    replies[1].refuses_users = true;
+    reports[1].refuses_users = true;
     expect_code("users_unguarded", ADMIN_NO_NODE, NONE, ADMIN_DEGRADED);
 }
 
@@ -620,9 +615,9 @@ Test(health, users_without_keys_are_a_problem_unless_the_nodes_are_insecure, .in
 Test(health, an_old_cluster_has_one_problem_that_names_the_command, .init = set_up)
 {
     map.feature_level = TORC_LEVEL_SERVED - 1;
-    replies[0].level_max = TORC_LEVEL_SERVED;
+    reports[0].level_max = TORC_LEVEL_SERVED;
     expect_code("upgrade_needed", ADMIN_NO_NODE, NONE, ADMIN_DEGRADED);
-    replies[0].level_max = TORC_LEVEL_MAX;
+    reports[0].level_max = TORC_LEVEL_MAX;
     expect_code("upgrade_needed", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
     reported[0].serving = false;
     reported[1].trouble = "it has no leader";
@@ -641,14 +636,14 @@ Test(health, a_level_that_all_nodes_could_leave_is_a_note, .init = set_up)
     for (uint32_t i = 0; i < NODES; i++) {
         nodes[i] = (struct cluster_map_node){0};
         nodes[i].id = i + 1;
-        replies[i].level_max = i == 0 ? TORC_LEVEL_SERVED : TORC_LEVEL_MAX;
+        reports[i].level_max = i == 0 ? TORC_LEVEL_SERVED : TORC_LEVEL_MAX;
     }
     map.nodes = nodes;
     map.node_count = NODES;
     map.feature_level = TORC_LEVEL_SERVED;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.note_count, 0);
-    replies[0].level_max = TORC_LEVEL_MAX;
+    reports[0].level_max = TORC_LEVEL_MAX;
     admin_health_judge(&status, &health);
     cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
     cr_assert_not_null(strstr(health.notes[0], "`torc-admin upgrade`"));
@@ -718,17 +713,16 @@ Test(health, a_node_without_replicas_gets_a_hint, .init = set_up)
 /* The map has the voters 1, 2 and 3. The log has also promoted node 4, and the leader was gone before it could say so. */
 Test(health, without_a_leader_the_log_says_who_votes, .init = set_up)
 {
-    Torc__Wire__Replica logged[4], *list[4];
+    struct consensus_member *logged = reported[0].members.list;
     for (uint32_t i = 0; i < 4; i++) {
-        torc__wire__replica__init(list[i] = &logged[i]);
-        logged[i].id = 10 + i;
+
+        logged[i].replica = 10 + i;
         logged[i].node = i + 1;
         logged[i].voter = true;
     }
     reported[0].role = 1;
     reported[0].serving = false;
-    reported[0].members = list;
-    reported[0].n_members = 4;
+    reported[0].members.count = 4;
     silence(3);
     admin_health_judge(&status, &health);
     size_t found = 0;

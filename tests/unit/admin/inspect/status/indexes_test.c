@@ -1,4 +1,5 @@
 #include "admin/inspect/status/indexes.h"
+#include "tests/unit/admin/blank.h"
 
 #include <criterion/criterion.h>
 
@@ -20,24 +21,23 @@ Test(admin_status_indexes, an_index_is_ready_when_all_shards_say_so_of_the_same_
     uint8_t definitions[] = "\0\0\1a\0\0\1b";
     uint32_t per_mille[SHARDS][2] = {{1000, 1000}, {1000, 999}};
     struct cluster_map map = {0};
-    Torc__Wire__StatusReply reply = TORC__WIRE__STATUS_REPLY__INIT;
+    struct admin_node_report report = BLANK_NODE;
     struct cluster_map_group groups[] = {{.id = 0}, {.id = 1}, {.id = 2}};
-    Torc__Wire__ReplicaStatus replicas[SHARDS], *replica_list[SHARDS];
+    struct admin_replica_report replicas[SHARDS];
     for (uint32_t i = 0; i < SHARDS; i++) {
-        replicas[i] = (Torc__Wire__ReplicaStatus){.group = i + 1,
-                                                  .knows_keys = true,
-                                                  .indexes_version = 7,
-                                                  .index_rows = 600,
-                                                  .n_index_per_mille = 2,
-                                                  .index_per_mille = per_mille[i]};
-        replica_list[i] = &replicas[i];
+        replicas[i] = (struct admin_replica_report){.group = i + 1,
+                                                    .knows_keys = true,
+                                                    .indexes_version = 7,
+                                                    .index_rows = 600,
+                                                    .index_count = 2,
+                                                    .index_per_mille = per_mille[i]};
     }
     map.groups = groups;
     map.group_count = 1 + SHARDS;
-    reply.replicas = replica_list;
-    reply.n_replicas = SHARDS;
+    report.replicas = replicas;
+    report.replica_count = SHARDS;
     status.map = &map;
-    status.nodes[0].reply = &reply;
+    status.nodes[0].report = &report;
     cr_assert_str_eq(shown(&status), "");
 
     cr_assert(wire_indexes_read(base_bytes_of(definitions, sizeof(definitions) - 1), &map.indexes));

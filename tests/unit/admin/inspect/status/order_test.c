@@ -7,7 +7,7 @@
 #include "tests/unit/admin/sent.h"
 #include "tests/unit/admin/three_nodes.h"
 
-static Torc__Wire__OrderStatus told = TORC__WIRE__ORDER_STATUS__INIT;
+static struct admin_order_report told = {.step = "", .wait = "", .text = ""};
 
 static struct admin_health health;
 static char said[4096];
@@ -31,7 +31,7 @@ static void start(void)
     status.map = sent_map(&map);
     cluster_map_fini(&map);
     status.map->order = order;
-    replies[0].order = &told;
+    reports[0].order = &told;
     told.number = 2;
     told.step = "early_replicas";
     told.wait = "replicas";
@@ -104,11 +104,7 @@ Test(status_order, a_long_wait_is_a_problem_and_a_long_copy_is_none)
 
 Test(status_order, a_copy_that_lacks_room_for_long_is_a_problem)
 {
-    Torc__Wire__Counter counter = TORC__WIRE__COUNTER__INIT, *counters[] = {&counter};
-    counter.name = "moves_missing_bytes";
-    counter.value = 3 << 19;
-    replies[1].counters = counters;
-    replies[1].n_counters = 1;
+    reports[1].moves_missing_bytes = 3 << 19;
     lead(0, 0, 1);
     cr_assert(!is_problem("replicas", false, 600) && is_problem("vnodes", false, 600));
     SAYS("the disk of node 2 lacks 1.5 MiB");

@@ -15,10 +15,10 @@ Test(progress, the_bar_needs_a_running_order_and_a_leader_that_counts)
                                         .nodes = {3},
                                         .roles = {CLUSTER_ROLE_JOINS}};
 
-    Torc__Wire__OrderStatus told = TORC__WIRE__ORDER_STATUS__INIT;
+    struct admin_order_report told = {.step = "", .wait = "", .text = ""};
     site_make(3, 1, 3);
     site.map.order = order;
-    site.replies[0].order = &told;
+    site.reports[0].order = &told;
     told.number = 2;
     cr_assert_str_empty(admin_status_progress_bar(&site.status).text,
                         "the leader tells no progress");

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/version.h"
+#include "tests/unit/admin/blank.h"
 #include "tests/unit/admin/sent.h"
 
 enum { NODES = 4, GROUPS = 3 };
@@ -13,8 +14,8 @@ static struct cluster_map map;
 static struct admin_status status = {.count = NODES};
 static struct admin_health health;
 static json_t *warnings;
-static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__ReplicaStatus leaders[GROUPS], *pointers[GROUPS];
+static struct admin_node_report reports[NODES];
+static struct admin_replica_report leaders[GROUPS];
 
 static void start(void)
 {
@@ -23,24 +24,24 @@ static void start(void)
     map.feature_level = TORC_LEVEL_MAX;
     warnings = json_array();
     for (uint32_t at = 0; at < NODES; at++) {
-        torc__wire__status_reply__init(status.nodes[at].reply = &replies[at]);
-        replies[at].node = at + 1;
-        replies[at].initialised = true;
-        replies[at].disk_needed_bytes = 10 << 20;
-        replies[at].disk_free_bytes = 50 << 20;
+        status.nodes[at].report = blank_node(&reports[at]);
+        reports[at].node = at + 1;
+        reports[at].initialised = true;
+        reports[at].disk_needed_bytes = 10 << 20;
+        reports[at].disk_free_bytes = 50 << 20;
     }
     for (uint32_t g = 0; g < GROUPS; g++) {
         map.groups[g].replica_count = 3;
         for (uint32_t i = 0; i < 3; i++)
             map.groups[g].replicas[i].used = true;
-        torc__wire__replica_status__init(pointers[g] = &leaders[g]);
+        leaders[g] = admin_unreported;
         leaders[g].group = g;
         leaders[g].role = CONSENSUS_LEADER;
         leaders[g].serving = leaders[g].knows_keys = leaders[g].knows_bytes = true;
     }
     leaders[1].bytes = 30 << 20;
-    replies[0].replicas = pointers;
-    replies[0].n_replicas = GROUPS;
+    reports[0].replicas = leaders;
+    reports[0].replica_count = GROUPS;
 }
 
 static void finish(void)
@@ -68,7 +69,7 @@ Test(admin_room, a_warning_leaves_the_cluster_healthy)
 {
     cr_assert_not_null(strstr(judge(), "MiB of room are missing on the disk of node 4"));
     cr_assert_eq(health.state, ADMIN_HEALTHY);
-    replies[3].disk_free_bytes = 80 << 20;
+    reports[3].disk_free_bytes = 80 << 20;
     cr_assert_str_empty(judge());
 }
 

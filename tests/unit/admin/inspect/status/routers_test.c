@@ -7,36 +7,32 @@
 #include "admin/cli/report.h"
 #include "admin/cli/text.h"
 #include "admin/client/routers.h"
+#include "tests/unit/admin/blank.h"
 
 enum { NODES = 2, ROWS = 4, DAY_S = 24 * 60 * 60 };
 
 static struct admin_status status;
 static struct admin_health health;
 static struct admin_routers routers;
-static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__RouterTable tables[NODES];
-static Torc__Wire__KnownRouter rows[NODES][ROWS], *pointers[NODES][ROWS];
-static uint8_t packed[NODES][ROWS][512];
-static Torc__Wire__RouterReport report;
-
-static char *text(const char *constant)
-{
-    return (char *)(uintptr_t)constant;
-}
+static struct admin_node_report reports[NODES];
+static struct admin_router_table tables[NODES];
+static struct admin_router rows[NODES][ROWS];
+static struct admin_router_report sent[NODES][ROWS];
+static struct admin_router_report report;
 
 static void set_up(void)
 {
     status.count = NODES;
     for (size_t i = 0; i < NODES; i++) {
-        torc__wire__status_reply__init(status.nodes[i].reply = &replies[i]);
+        status.nodes[i].report = blank_node(&reports[i]);
         status.nodes[i].address = "tcp://node:7401";
-        torc__wire__router_table__init(replies[i].routers = &tables[i]);
-        tables[i].routers = pointers[i];
+        tables[i] = (struct admin_router_table){rows[i], .refused_peer = ""};
+        reports[i].routers = &tables[i];
         tables[i].is_complete = tables[i].expects_routers = true;
     }
-    torc__wire__router_report__init(&report);
-    report.listen = text("0.0.0.0:7379");
-    report.host = text("a");
+    report = (struct admin_router_report)BLANK_ROUTER;
+    report.listen = "0.0.0.0:7379";
+    report.host = "a";
 }
 
 static void tear_down(void)
@@ -47,19 +43,14 @@ static void tear_down(void)
 TestSuite(admin_routers, .init = set_up, .fini = tear_down);
 
 /* The node knows a router with the present `report`. */
-static Torc__Wire__KnownRouter *knows(size_t node, uint32_t instance, enum wire_router_state state,
-                                      uint64_t silent_ms)
+static struct admin_router *knows(size_t node, uint32_t instance, enum wire_router_state state,
+                                  uint64_t silent_ms)
 {
-    size_t at = tables[node].n_routers++;
-    Torc__Wire__KnownRouter *row = pointers[node][at] = &rows[node][at];
-    torc__wire__known_router__init(row);
-    row->instance = instance;
-    row->state = state;
-    row->silent_ms = silent_ms;
-    row->peer = text("127.0.0.1");
-    row->report.data = packed[node][at];
-    row->report.len = torc__wire__router_report__pack(&report, row->report.data);
-    return row;
+    size_t at = tables[node].count++;
+    sent[node][at] = report;
+    rows[node][at] = (struct admin_router){instance,    state, silent_ms,
+                                           "127.0.0.1", "",    .report = &sent[node][at]};
+    return &rows[node][at];
 }
 
 /* Returns the codes of the problems, each followed by a blank. */
@@ -81,7 +72,7 @@ Test(admin_routers, no_router_is_an_outage_only_where_one_was)
 {
     cr_assert_str_eq(judge(), "no_router ");
     cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
-    replies[1].routers = NULL;
+    reports[1].routers = NULL;
     tables[0].is_complete = false;
     cr_assert_str_eq(judge(), "");
     tables[0].is_complete = true;
@@ -106,7 +97,7 @@ Test(admin_routers, an_unreachable_router_is_a_problem_for_a_while)
 {
     knows(0, 1, WIRE_ROUTER_SERVING, 0);
     knows(0, 2, WIRE_ROUTER_STOPPED, WIRE_ROUTER_MISSED_MS);
-    Torc__Wire__KnownRouter *crashed = knows(0, 3, WIRE_ROUTER_UNREACHABLE, 20000);
+    struct admin_router *crashed = knows(0, 3, WIRE_ROUTER_UNREACHABLE, 20000);
     cr_assert_str_eq(judge(), "router_unreachable ");
     cr_assert_eq(health.state, ADMIN_DEGRADED);
     crashed->silent_ms = WIRE_ROUTER_MISSED_MS;
@@ -119,11 +110,11 @@ Test(admin_routers, the_address_is_one_that_clients_can_use)
 {
     static const char *const expected[] = {"10.0.0.1:7379", "[fd00::2]:7380", "a:7379", "kv:1"};
     knows(0, 1, WIRE_ROUTER_SERVING, 0);
-    knows(1, 1, WIRE_ROUTER_SERVING, 900)->peer = text("::ffff:10.0.0.1");
+    knows(1, 1, WIRE_ROUTER_SERVING, 900)->peer = "::ffff:10.0.0.1";
     knows(0, 2, WIRE_ROUTER_SERVING, 0);
-    report.tls_listen = text("[::]:7380");
-    knows(0, 3, WIRE_ROUTER_SERVING, 0)->peer = text("fd00::2");
-    report.advertise = text("kv:1");
+    report.tls_listen = "[::]:7380";
+    knows(0, 3, WIRE_ROUTER_SERVING, 0)->peer = "fd00::2";
+    report.advertise = "kv:1";
     knows(0, 4, WIRE_ROUTER_SERVING, 0);
     judge();
     cr_assert_eq(routers.count, 4);
@@ -135,15 +126,15 @@ Test(admin_routers, a_router_has_the_zone_of_its_machine_unless_it_names_one)
 {
     struct cluster_map_node node = {0};
     struct cluster_map map = {0};
-    ADMIN_STORE(node.host, "%s", text("a"));
-    ADMIN_STORE(node.zone, "%s", text("east"));
+    ADMIN_STORE(node.host, "%s", "a");
+    ADMIN_STORE(node.zone, "%s", "east");
     map.nodes = &node;
     map.node_count = 1;
     status.map = &map;
     knows(0, 1, WIRE_ROUTER_SERVING, 0);
-    report.host = text("b");
+    report.host = "b";
     knows(0, 2, WIRE_ROUTER_SERVING, 0);
-    report.zone = text("west");
+    report.zone = "west";
     knows(0, 3, WIRE_ROUTER_SERVING, 0);
     judge();
     cr_assert_str_eq(routers.list[0].zone, "east");
@@ -159,9 +150,9 @@ Test(admin_routers, a_certificate_is_a_problem_before_it_expires)
         enum admin_health_state state;
     } cases[] = {{15, ADMIN_HEALTHY}, {13, ADMIN_DEGRADED}, {-1, ADMIN_UNAVAILABLE}};
     report.tls_listen = report.listen;
-    report.listen = text("");
+    report.listen = "";
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        tables[0].n_routers = 0;
+        tables[0].count = 0;
         report.certificate_expiry_s =
             (uint64_t)((int64_t)(admin_unix_ms() / 1000) + (int64_t)cases[i].days * DAY_S);
         knows(0, 1, WIRE_ROUTER_SERVING, 0);
@@ -176,8 +167,8 @@ Test(admin_routers, a_certificate_is_a_problem_before_it_expires)
 
 Test(admin_routers, a_refused_key_is_named_by_a_remote_address)
 {
-    tables[0].refused_peer = text("10.0.0.1");
-    tables[1].refused_peer = text("127.0.0.1");
+    tables[0].refused_peer = "10.0.0.1";
+    tables[1].refused_peer = "127.0.0.1";
     judge();
     cr_assert_str_eq(routers.refused_peer, "10.0.0.1");
 }

@@ -10,7 +10,7 @@ static const char *text_of(enum admin_code code, uint32_t node, const char *name
 {
     static struct sample sample;
     static struct admin_health health;
-    Torc__Wire__SettingReport row = sample_row(value, source);
+    struct admin_setting_report row = sample_row(value, source);
     row.name = (char *)(uintptr_t)name;
     sample_init(&sample);
     sample_report(&sample, 2, 1, &row);

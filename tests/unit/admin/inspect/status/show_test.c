@@ -15,7 +15,7 @@ Test(show, json_has_nodes_and_groups, .init = set_up)
     char *text;
     size_t size;
     lead(2, 1, 2);
-    status.nodes[0].reply = NULL;
+    status.nodes[0].report = NULL;
     status.nodes[0].reason = "does not answer";
     FILE *out = open_memstream(&text, &size);
     admin_status_print_json(&status, out);
@@ -96,8 +96,8 @@ Test(show, disks_are_shown, .init = set_up)
 {
     char *text;
     size_t size;
-    replies[0].disk_free_bytes = UINT64_C(5) << 30;
-    replies[0].disk_needed_bytes = UINT64_C(2) << 30;
+    reports[0].disk_free_bytes = UINT64_C(5) << 30;
+    reports[0].disk_needed_bytes = UINT64_C(2) << 30;
     FILE *out = open_memstream(&text, &size);
     admin_status_print(&status, out);
     fclose(out);
@@ -150,10 +150,11 @@ Test(show, json_has_the_released_counters, .init = set_up)
 {
     char *text;
     size_t size;
-    Torc__Wire__StatusReply *reply = &replies[0];
-    Torc__Wire__ReplicaStatus *replica = &replicas[0][0];
-    reply->log_bytes = 1, reply->log_batches = 2, reply->log_syncs = 3, reply->uptime_ms = 4;
-    reply->scrub_left_bytes = 5, reply->disk_ms = 6, reply->link_ms = 7, reply->clock_ahead_ms = -8;
+    struct admin_node_report *report = &reports[0];
+    struct admin_replica_report *replica = &replicas[0][0];
+    report->log_bytes = 1, report->log_batches = 2, report->log_syncs = 3, report->uptime_ms = 4;
+    report->scrub_left_bytes = 5, report->disk_ms = 6, report->link_ms = 7,
+    report->clock_ahead_ms = -8;
     replica->decided = 9, replica->applied = 10, replica->durable = 11, replica->floor = 12;
     replica->records_bytes = 13, replica->inflight = 14;
     FILE *out = open_memstream(&text, &size);
@@ -187,16 +188,14 @@ Test(show, json_has_the_released_counters, .init = set_up)
 Test(show, json_has_counters_that_the_program_does_not_know, .init = set_up)
 {
     char *names[] = {"new_things", "address", "\xff"}, *text = NULL;
-    Torc__Wire__Counter counters[3], *list[3];
+    struct admin_counter counters[3];
     size_t size;
     for (size_t i = 0; i < 3; i++) {
-        torc__wire__counter__init(&counters[i]);
         counters[i].name = names[i];
         counters[i].value = 7;
-        list[i] = &counters[i];
     }
-    replies[0].counters = list;
-    replies[0].n_counters = 3;
+    reports[0].counters = counters;
+    reports[0].counter_count = 3;
     FILE *out = open_memstream(&text, &size);
     admin_status_print_json(&status, out);
     cr_assert_eq(fclose(out), 0);
@@ -240,7 +239,7 @@ Test(show, json_has_the_details_of_problems, .init = set_up)
 {
     const char *texts[2];
     lead(0, 1, 2);
-    replies[2].slow = 1;
+    reports[2].slow = 1;
     json_t *json = printed_json(), *details = json_object_get(json, "problem_details");
     cr_assert_eq(json_unpack(json, "{s:[ss!]}", "problems", &texts[0], &texts[1]), 0);
     json_t *expected = json_pack(
@@ -278,18 +277,14 @@ Test(show, sizes_and_the_level_are_shown, .init = set_up)
 {
     static struct cluster_map_group group;
     static struct cluster_map map;
-    static char resident[] = "memory_resident", budget[] = "memory_budget";
-    Torc__Wire__Counter counters[] = {{.name = resident, .value = 80 << 20},
-                                      {.name = budget, .value = 1 << 30}};
-    Torc__Wire__Counter *list[] = {&counters[0], &counters[1]};
     group.id = 1;
     map.groups = &group;
     map.owners = map.targets = &group.id; /* One vnode. */
     map.group_count = 1;
     map.feature_level = 8;
     status.map = &map;
-    replies[1].counters = list;
-    replies[1].n_counters = 2;
+    reports[1].memory_resident = 80 << 20;
+    reports[1].memory_budget = 1 << 30;
     lead(0, 1, 2);
     replicas[0][1].applied = replicas[1][1].applied = 9;
     replicas[1][1].knows_keys = replicas[2][1].knows_keys = 1;
@@ -313,15 +308,15 @@ Test(show, versions_of_older_nodes_follow_from_their_levels, .init = set_up)
 {
     static char old[] = "0.1.0", none[] = "", patched[] = "0.14.2";
     for (size_t i = 0; i < 3; i++) {
-        replies[i].version = patched;
-        replies[i].level_max = 14;
+        reports[i].version = patched;
+        reports[i].level_max = 14;
     }
     expect_printed("\nversion: 0.14.2\n", true);
-    replies[1].version = old;
-    replies[1].level_max = 13;
+    reports[1].version = old;
+    reports[1].level_max = 13;
     expect_printed("\nversion: 0.14.2 on nodes 1, 3\nversion: 0.13.0 on node 2\n\n", true);
-    replies[2].version = none;
-    replies[2].level_max = 0;
+    reports[2].version = none;
+    reports[2].level_max = 0;
     json_t *json = printed_json();
     static const char *const wanted[] = {"0.14.2", "0.13.0", "0.1.0"};
     for (size_t i = 0; i < 3; i++) {
@@ -329,7 +324,7 @@ Test(show, versions_of_older_nodes_follow_from_their_levels, .init = set_up)
         cr_assert_str_eq(json_string_value(json_object_get(node, "version")), wanted[i]);
     }
     json_decref(json);
-    status.nodes[0].reply = status.nodes[2].reply = NULL;
+    status.nodes[0].report = status.nodes[2].report = NULL;
     status.nodes[0].reason = status.nodes[2].reason = "does not answer";
     expect_printed("\nversion: 0.13.0\n", true);
 }

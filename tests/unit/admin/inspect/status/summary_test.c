@@ -8,6 +8,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/map.h"
 #include "lib/base/version.h"
+#include "tests/unit/admin/blank.h"
 #include "tests/unit/admin/sent.h"
 #include "lib/monitor/pacing.h"
 #include "lib/wire/routers.h"
@@ -17,11 +18,10 @@ enum { NODES_MAX = 256, SHARDS_MAX = 1024, PER_NODE_MAX = 16, ROUTERS_MAX = 100,
 static struct cluster_map map;
 static struct cluster_map *small, large;
 static struct admin_status status;
-static Torc__Wire__StatusReply replies[NODES_MAX];
-static Torc__Wire__ReplicaStatus replicas[NODES_MAX][PER_NODE_MAX],
-    *replica_pointers[NODES_MAX][PER_NODE_MAX];
-static Torc__Wire__RouterTable table = TORC__WIRE__ROUTER_TABLE__INIT;
-static Torc__Wire__KnownRouter routers[ROUTERS_MAX], *router_pointers[ROUTERS_MAX];
+static struct admin_node_report reports[NODES_MAX];
+static struct admin_replica_report replicas[NODES_MAX][PER_NODE_MAX];
+static struct admin_router_table table = BLANK_TABLE;
+static struct admin_router routers[ROUTERS_MAX];
 static char shown[16384];
 
 static void map_make(uint32_t nodes, uint32_t shards)
@@ -59,22 +59,20 @@ TestSuite(summary, .fini = map_free);
 
 static void routers_make(uint32_t count)
 {
-    static uint8_t packed[ROUTERS_MAX][128];
+    static struct admin_router_report sent[ROUTERS_MAX];
     for (uint32_t i = 0; i < count; i++) {
         char listen[32];
-        Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
+        struct admin_router_report report = BLANK_ROUTER;
         (void)snprintf(listen, sizeof(listen), "10.0.0.%u:7379", i + 1);
         report.listen = listen;
         report.version = "0.17.0";
         report.clients = 20;
         report.commands_per_s = 1000;
-        torc__wire__known_router__init(router_pointers[i] = &routers[i]);
-        routers[i].instance = i + 1;
-        routers[i].report.len = torc__wire__router_report__pack(&report, packed[i]);
-        routers[i].report.data = packed[i];
+        sent[i] = report;
+        routers[i] = (struct admin_router){i + 1, .peer = "", .key = "", .report = &sent[i]};
     }
-    table.routers = router_pointers;
-    table.n_routers = count;
+    table.routers = routers;
+    table.count = count;
     table.is_complete = table.expects_routers = true;
 }
 
@@ -87,25 +85,24 @@ static void cluster_make(uint32_t nodes, uint32_t shards, uint32_t router_count,
     status.count = nodes;
     status.cluster.bytes[0] = 7;
     for (uint32_t i = 0; i < nodes; i++) {
-        torc__wire__status_reply__init(&replies[i]);
-        replies[i].node = i + 1;
-        replies[i].initialised = true;
-        replies[i].version = "0.17.0";
-        replies[i].uptime_ms = 7200000;
-        replies[i].replicas = replica_pointers[i];
-        replies[i].routers = i < ZONES ? &table : NULL;
+        blank_node(&reports[i]);
+        reports[i].node = i + 1;
+        reports[i].initialised = true;
+        reports[i].version = "0.17.0";
+        reports[i].uptime_ms = 7200000;
+        reports[i].replicas = replicas[i];
+        reports[i].routers = i < ZONES ? &table : NULL;
         status.nodes[i] =
             (struct admin_status_node){.address = status.map->nodes[i].address,
                                        .id = i + 1,
                                        .reason = "does not answer",
-                                       .reply = i % ZONES < zones_down ? NULL : &replies[i]};
+                                       .report = i % ZONES < zones_down ? NULL : &reports[i]};
     }
     for (uint32_t g = 0; g <= shards; g++) {
         for (uint32_t i = 0; i < ZONES; i++) {
             uint32_t at = status.map->groups[g].replicas[i].node - 1;
-            Torc__Wire__ReplicaStatus *replica = &replicas[at][replies[at].n_replicas];
-            torc__wire__replica_status__init(replica_pointers[at][replies[at].n_replicas++] =
-                                                 replica);
+            struct admin_replica_report *replica = &replicas[at][reports[at].replica_count++];
+            *replica = admin_unreported;
             replica->group = g;
             replica->serving = i == zones_down && zones_down < 2;
             replica->role = replica->serving ? CONSENSUS_LEADER : CONSENSUS_FOLLOWER;
@@ -165,11 +162,11 @@ Test(summary, many_kinds_of_problems_fit_with_the_worst_first)
     admin_cluster_option_add("--profile", "profiles/of/the/company/production");
     cluster_make(NODES_MAX, SHARDS_MAX, ROUTERS_MAX, 2 /* zones_down */);
     for (uint32_t i = 0; i < NODES_MAX; i++) {
-        replies[i].slow = replies[i].refuses_requesters = true;
-        replies[i].disk_needed_bytes = 1 << 30;
-        replies[i].disk_full = i % 2 == 0;
-        replies[i].clock_ahead_ms = 9000;
-        replies[i].no_time = "the clocks disagree";
+        reports[i].slow = reports[i].refuses_requesters = true;
+        reports[i].disk_needed_bytes = 1 << 30;
+        reports[i].disk_full = i % 2 == 0;
+        reports[i].clock_ahead_ms = 9000;
+        reports[i].no_time = "the clocks disagree";
         replicas[i][1].count_differs = true;
     }
     cr_assert_leq(show(true), ADMIN_SCREEN_ROWS);
@@ -192,12 +189,12 @@ Test(summary, like_notes_share_a_line)
 
 Test(summary, each_limit_of_a_paced_cluster_has_one_line_and_the_cluster_is_healthy)
 {
-    Torc__Wire__Pacing disk = TORC__WIRE__PACING__INIT, loop = TORC__WIRE__PACING__INIT;
-    disk.limit = MONITOR_LIMIT_DISK;
-    loop.limit = MONITOR_LIMIT_LOOP;
+    struct admin_pacing disk = {0}, loop = {0};
+    disk.pace.limit = MONITOR_LIMIT_DISK;
+    loop.pace.limit = MONITOR_LIMIT_LOOP;
     cluster_make(12, 48, 3, 0 /* zones_down */);
     for (size_t i = 0; i < 12; i++)
-        replies[i].pacing = i == 4 ? &loop : &disk;
+        reports[i].pacing = i == 4 ? &loop : &disk;
     (void)show(false);
     SAYS("the cluster is healthy\n  note: node 1 is pacing writes, because its disk");
     SAYS("(and 10 more like it)\n  note: node 5 is pacing clients, because its loop");
@@ -205,12 +202,12 @@ Test(summary, each_limit_of_a_paced_cluster_has_one_line_and_the_cluster_is_heal
 
 Test(summary, a_loop_beside_idle_cpus_is_shown_before_other_loops_and_the_cluster_is_healthy)
 {
-    Torc__Wire__Pacing starved = TORC__WIRE__PACING__INIT, alone = TORC__WIRE__PACING__INIT;
-    starved.limit = alone.limit = MONITOR_LIMIT_LOOP;
+    struct admin_pacing starved = {0}, alone = {0};
+    starved.pace.limit = alone.pace.limit = MONITOR_LIMIT_LOOP;
     alone.idle_cpus = 28;
     cluster_make(12, 48, 3, 0 /* zones_down */);
     for (size_t i = 0; i < 12; i++)
-        replies[i].pacing = i == 4 ? &alone : &starved;
+        reports[i].pacing = i == 4 ? &alone : &starved;
     (void)show(false);
     SAYS("the cluster is healthy\n  note: node 5 is pacing clients, because its loop is saturated "
          "beside 28 idle CPUs");

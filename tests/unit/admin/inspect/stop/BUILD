@@ -22,5 +22,6 @@ torc_unit_test(
     deps = [
         "//admin/inspect/stop",
         "//tests/lib:simple_map",
+        "//tests/unit/admin:blank",
     ],
 )

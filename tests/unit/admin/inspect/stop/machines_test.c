@@ -32,8 +32,8 @@ static const char *find(const char *name)
 {
     static struct admin_stop_machines machines;
     static char found[16];
-    static Torc__Wire__RouterReport on_a = {.host = "a"}, on_b = {.host = "b"},
-                                    nameless = {.host = ""};
+    static struct admin_router_report on_a = {.host = "a"}, on_b = {.host = "b"},
+                                      nameless = {.host = ""};
     struct admin_router list[] = {
         /* P: all machines might have this host name, so its address counts. */
         {.address = "127.0.1.1:7379", .peer = "127.0.0.1", .zone = "", .report = &on_b},

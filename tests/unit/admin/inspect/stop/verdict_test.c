@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tests/lib/simple_map.h"
+#include "tests/unit/admin/blank.h"
 
 enum { NODES = 5, GROUPS = 2, SETTLE_MS = 10000, APPLIED = 100 };
 
@@ -12,14 +13,16 @@ static struct admin_view view;
 static struct admin_routers routers;
 static struct admin_stop_marks marks;
 static struct admin_stop_verdict verdict;
-static Torc__Wire__StatusReply replies[NODES];
-static Torc__Wire__ReplicaStatus replicas[NODES][GROUPS], *pointers[NODES][GROUPS];
+static struct admin_node_report reports[NODES];
+static struct admin_replica_report replicas[NODES][GROUPS];
 
 static void add_replica(uint32_t node, uint32_t group, bool votes)
 {
     uint32_t at = node - 1;
-    Torc__Wire__ReplicaStatus *replica = &replicas[at][group];
-    torc__wire__replica_status__init(pointers[at][replies[at].n_replicas++] = replica);
+    struct admin_replica_report *replica = &replicas[at][group];
+    *replica = admin_unreported;
+    if (reports[at].replica_count++ == 0) /* The groups of a node follow each other. */
+        reports[at].replicas = replica;
     replica->group = group;
     replica->replica = view.map.groups[group].replicas[at].id;
     replica->leader = view.map.groups[group].replicas[0].id;
@@ -36,11 +39,11 @@ static void start(void)
     simple_map_init(&view.map, NODES, GROUPS - 1, 4 /* vnode_bits */);
     view.status.count = NODES;
     for (uint32_t at = 0; at < NODES; at++) {
-        torc__wire__status_reply__init(&replies[at]);
-        replies[at].node = at + 1;
-        replies[at].replicas = pointers[at];
-        replies[at].uptime_ms = SETTLE_MS;
-        view.replies[at] = view.status.nodes[at].reply = &replies[at];
+        blank_node(&reports[at]);
+        reports[at].node = at + 1;
+
+        reports[at].uptime_ms = SETTLE_MS;
+        view.reports[at] = view.status.nodes[at].report = &reports[at];
         for (uint32_t group = 0; group < GROUPS && at < 3; group++)
             add_replica(at + 1, group, true /* votes */);
     }
@@ -73,7 +76,7 @@ static void expect(const char *nodes, enum admin_stop_answer answer, const char 
 
 static void take_down(uint32_t node)
 {
-    view.replies[node - 1] = view.status.nodes[node - 1].reply = NULL;
+    view.reports[node - 1] = view.status.nodes[node - 1].report = NULL;
 }
 
 /* All nodes of a machine count together, and waiting does not help if they have a majority. */
@@ -96,15 +99,15 @@ Test(stop_verdict, a_single_replica_may_never_stop)
 /* Each flaw of node 2 keeps node 3 from stopping, but neither node 2 itself nor a node of other shards. */
 Test(stop_verdict, a_voter_with_a_flaw_does_not_count)
 {
-    protobuf_c_boolean *const flags[] = {&replies[1].stopping, &replies[1].stop_reserved,
-                                         &replies[1].disk_full, &replicas[1][1].lost};
+    bool *const flags[] = {&reports[1].stopping, &reports[1].stop_reserved, &reports[1].disk_full,
+                           &replicas[1][1].lost};
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
         *flags[i] = true;
         expect("3", ADMIN_STOP_NOT_NOW, "1 of 3 voters, and needs 2; node 2 ");
         expect("24", ADMIN_STOP_YES, "");
         *flags[i] = false;
     }
-    replies[1].uptime_ms--;
+    reports[1].uptime_ms--;
     expect("3", ADMIN_STOP_NOT_NOW, "node 2 has only just started");
     take_down(2);
     expect("3", ADMIN_STOP_NOT_NOW, "node 2 is unreachable");
@@ -126,19 +129,17 @@ Test(stop_verdict, a_follower_must_have_what_the_leader_had_a_moment_ago)
 /* The follower has applied all entries, but they still wait for its disk. */
 Test(stop_verdict, a_follower_that_its_leader_calls_behind_does_not_count)
 {
-    Torc__Wire__Replica members[3], *list[3];
-    uint64_t catch_up_ms[3] = {0, 4999, 0};
+    struct consensus_member *members = replicas[0][1].members.list;
+    replicas[0][1].catch_up_ms[1] = 4999;
     for (uint32_t i = 0; i < 3; i++) {
-        torc__wire__replica__init(list[i] = &members[i]);
-        members[i].id = replicas[i][1].replica;
+        members[i].replica = replicas[i][1].replica;
         members[i].node = i + 1;
         members[i].voter = true;
     }
-    replicas[0][1].members = list;
-    replicas[0][1].catch_up_ms = catch_up_ms;
-    replicas[0][1].n_members = replicas[0][1].n_catch_up_ms = 3;
+    replicas[0][1].members.count = 3;
+    replicas[0][1].catch_up_count = 3;
     expect("3", ADMIN_STOP_YES, "");
-    catch_up_ms[1]++;
+    replicas[0][1].catch_up_ms[1]++;
     expect("3", ADMIN_STOP_NOT_NOW, "node 2 has not caught up");
     expect("2", ADMIN_STOP_YES, "");
 }
@@ -146,10 +147,10 @@ Test(stop_verdict, a_follower_that_its_leader_calls_behind_does_not_count)
 /* Both followers hear the leader, but could not elect another. */
 Test(stop_verdict, the_voters_that_are_left_must_hear_each_other)
 {
-    Torc__Wire__SilentPeer silent = TORC__WIRE__SILENT_PEER__INIT, *list = &silent;
+    struct admin_silence silent = {0};
     silent.node = 3;
-    replies[1].silent_peers = &list;
-    replies[1].n_silent_peers = 1;
+    reports[1].silent_peers = &silent;
+    reports[1].silent_count = 1;
     expect("1", ADMIN_STOP_NOT_NOW, "node 3 is cut off");
     expect("3", ADMIN_STOP_YES, "");
 }
@@ -176,16 +177,14 @@ Test(stop_verdict, a_voter_that_leaves_does_not_count_for_long)
 /* The leader's log has made the learner a voter, and the map does not know that yet. */
 Test(stop_verdict, the_log_says_who_votes)
 {
-    Torc__Wire__Replica members[4], *list[4];
+    struct consensus_member *members = replicas[0][1].members.list;
     add_replica(4, 1 /* group */, false /* votes */);
     for (uint32_t i = 0; i < 4; i++) {
-        torc__wire__replica__init(list[i] = &members[i]);
-        members[i].id = view.map.groups[1].replicas[i].id;
+        members[i].replica = view.map.groups[1].replicas[i].id;
         members[i].node = i + 1;
         members[i].voter = true;
     }
-    replicas[0][1].members = list;
-    replicas[0][1].n_members = 4;
+    replicas[0][1].members.count = 4;
     expect("2", ADMIN_STOP_NOT_NOW, "2 of 4 voters, and needs 3; node 4 has not caught up");
 }
 
@@ -201,20 +200,19 @@ Test(stop_verdict, a_swap_needs_no_majority_of_all_four)
 /* The log swaps node 3 for node 4, although the map has cancelled that since. */
 Test(stop_verdict, both_sets_of_a_swap_need_their_majority)
 {
-    Torc__Wire__Replica members[4], *list[4];
+    struct consensus_member *members = replicas[0][1].members.list;
     view.map.groups[0].replica_count = 0;
     add_replica(4, 1 /* group */, false /* votes */);
     view.map.groups[1].replicas[3].fate = CLUSTER_LEAVES;
     replicas[3][1].applied = APPLIED;
     for (uint32_t i = 0; i < 4; i++) {
-        torc__wire__replica__init(list[i] = &members[i]);
-        members[i].id = view.map.groups[1].replicas[i].id;
+        members[i].replica = view.map.groups[1].replicas[i].id;
         members[i].node = i + 1;
         members[i].voter = true;
     }
-    members[2].leaving = members[3].joining = true;
-    replicas[0][1].members = list;
-    replicas[0][1].n_members = 4;
+    replicas[0][1].members.swap =
+        (struct consensus_swap){.joining = members[3].replica, .leaving = members[2].replica};
+    replicas[0][1].members.count = 4;
     expect("34", ADMIN_STOP_YES, "");
     expect("23", ADMIN_STOP_NOT_NOW, "1 of 3 voters, and needs 2");
     expect("24", ADMIN_STOP_NOT_NOW, "1 of 3 voters while it replaces a replica");
@@ -234,7 +232,7 @@ Test(stop_verdict, the_voters_between_two_swaps_count)
 /* Waiting helps if another router may come back, or the nodes may not know all. */
 Test(stop_verdict, the_last_router_may_not_stop)
 {
-    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT, first = report;
+    struct admin_router_report report = BLANK_ROUTER, first = report;
     struct admin_router list[] = {{.address = "a:1", .report = &first},
                                   {.address = "b:1", .report = &report}};
     routers = (struct admin_routers){.list = list, .count = 1};

@@ -3,7 +3,9 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "admin/client/txns.h"
 #include "lib/base/key.h"
+#include "lib/wire/torc.pb-c.h"
 
 /* A new leader of shard 1 knows only the attempt of a commit. Shard 2 still has its lock, for which
  * another transaction waits. */
@@ -25,7 +27,8 @@ Test(txn_table, joins_the_answers_of_shards)
     Torc__Wire__TxnStatus *coordinated[] = {&commit}, *parts[] = {&waiter, &holder};
     Torc__Wire__Txns first = {.n_coordinated = 1, .coordinated = coordinated};
     Torc__Wire__Txns second = {.n_parts = 2, .parts = parts};
-    json_t *txns = admin_txn_join((struct admin_txn_answer[]){{1, &first}, {2, &second}}, 2);
+    json_t *txns =
+        admin_txn_join((struct admin_txn_answer[]){{1, .txns = &first}, {2, .txns = &second}}, 2);
     char *text;
     size_t size;
     FILE *out = open_memstream(&text, &size);
@@ -52,7 +55,7 @@ Test(txn_table, shows_a_locked_pattern_as_its_glob)
     Torc__Wire__TxnStatus stage = {
         .id = 0xb, .state = "staging", .holds = 1, .lock_count = 1, .n_locks = 1, .locks = &locks};
     Torc__Wire__Txns answer = {.n_parts = 1, .parts = (Torc__Wire__TxnStatus *[]){&stage}};
-    json_t *txns = admin_txn_join(&(struct admin_txn_answer){1, &answer}, 1);
+    json_t *txns = admin_txn_join(&(struct admin_txn_answer){1, .txns = &answer}, 1);
     char *text;
     FILE *out = open_memstream(&text, &size);
     admin_txn_print(json_array_get(txns, 0), out);

@@ -1,9 +1,13 @@
-#include "admin/configure/access/record.h"
+#include "admin/client/access.h"
+
+#include <stdlib.h>
 
 #include "admin/cli/wait.h"
+#include "admin/client/messages.h"
 #include "lib/access/change.h"
 #include "lib/access/codec.h"
 #include "admin/cli/report.h"
+#include "lib/base/assert.h"
 
 enum { ASK_MS = 1000, PAUSE_MS = 50, PATIENCE_MS = 5000 };
 
@@ -33,6 +37,25 @@ static void survey_node(struct admin_caller *caller, size_t index, void *context
     struct wire_envelope answer;
     if (ask(caller, node, &job->request, &answer))
         node->reply = torc__wire__access_reply__unpack(NULL, answer.body.size, answer.body.data);
+    const Torc__Wire__AccessReply *reply = node->reply;
+    if (reply == NULL)
+        return;
+    *node = (struct admin_access_node){node->id,
+                                       node->address,
+                                       true,
+                                       reply->version,
+                                       reply->stored_version,
+                                       reply->has_key,
+                                       reply->checks_keys,
+                                       calloc(reply->n_keyless + 1, sizeof(*node->keyless)),
+                                       reply->n_keyless,
+                                       node->reply};
+    TORC_ASSERT(node->keyless != NULL);
+    for (size_t i = 0; i < reply->n_keyless; i++) {
+        const Torc__Wire__KeylessCaller *from = reply->keyless[i];
+        node->keyless[i] = (struct admin_keyless){
+            from->address, from->key.len == NET_KEY_SIZE ? from->key.data : NULL, from->silent_ms};
+    }
 }
 
 static void survey_with(const struct cluster_map *map, const Torc__Wire__AccessRequest *request,
@@ -61,22 +84,24 @@ void admin_access_survey(const struct cluster_map *map, bool wants_callers,
 
 void admin_access_survey_fini(struct admin_access_survey *survey)
 {
-    for (size_t i = 0; i < survey->count; i++)
+    for (size_t i = 0; i < survey->count; i++) {
         torc__wire__access_reply__free_unpacked(survey->nodes[i].reply, NULL);
+        free(survey->nodes[i].keyless);
+    }
     survey->count = 0;
 }
 
 bool admin_access_has_confirmed(const struct admin_access_node *node, uint64_t version)
 {
-    return node->reply != NULL && node->reply->stored_version >= version;
+    return node->answers && node->stored_version >= version;
 }
 
 const char *admin_access_obstacle(const struct admin_access_node *node, uint64_t version)
 {
-    if (node->reply == NULL)
+    if (!node->answers)
         return "does not answer";
-    return node->reply->version < version ? "has not got the change from its peers"
-                                          : "obeys the change, but has not stored it (see its log)";
+    return node->version < version ? "has not got the change from its peers"
+                                   : "obeys the change, but has not stored it (see its log)";
 }
 
 bool admin_access_await(const struct cluster_map *map, uint64_t version,
@@ -88,7 +113,7 @@ bool admin_access_await(const struct cluster_map *map, uint64_t version,
         admin_access_survey(map, false, ret_survey);
         for (size_t i = 0; i < ret_survey->count; i++) {
             confirmed += admin_access_has_confirmed(&ret_survey->nodes[i], version);
-            silent += ret_survey->nodes[i].reply == NULL;
+            silent += !ret_survey->nodes[i].answers;
         }
         if (confirmed + silent == ret_survey->count || !admin_wait_next(&wait))
             return confirmed == ret_survey->count;
@@ -109,9 +134,7 @@ static void fetch_newest(const struct cluster_map *map, bool wants_keys,
     request.wants_keys = wants_keys;
     survey_with(map, &request, &survey);
     for (size_t i = 0; i < survey.count; i++) {
-        const Torc__Wire__AccessReply *reply = survey.nodes[i].reply;
-        if (reply != NULL &&
-            reply->version > (newest == NULL ? record->version : newest->reply->version))
+        if (survey.nodes[i].version > (newest == NULL ? record->version : newest->version))
             newest = &survey.nodes[i];
     }
     struct admin_caller *caller = admin_caller_new(&map->cluster);
@@ -160,6 +183,45 @@ enum torc_status admin_access_read_users(const struct cluster_map *map,
     return record_read(map, false /* wants_keys */, record, ret_text);
 }
 
+enum torc_status admin_access_ask_users(struct admin_caller *caller, const char *address,
+                                        struct access_record *record)
+{
+    const Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
+    const struct admin_question question = {address, 0, WIRE_TYPE_ACCESS_REQUEST, &request.base,
+                                            .timeout_ms = ASK_MS};
+    struct wire_envelope answer;
+    const enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    if (status != TORC_OK)
+        return status;
+    return answer.payload.size == 0 ? TORC_NOT_FOUND : access_record_decode(answer.payload, record);
+}
+
+struct admin_outcome admin_access_send(const struct cluster_map *map, struct admin_access_edit edit,
+                                       uint64_t *ret_version)
+{
+    const uint64_t deadline_ms = admin_now_ms() + ADMIN_PLACE_TIMEOUT_MS;
+    struct admin_outcome outcome = {0};
+    struct access_record record;
+    const char *text;
+    access_record_init(&record, base_allocator_system());
+    while ((outcome.status = admin_access_read(map, &record, outcome.text)) == TORC_OK) {
+        edit.version = record.version;
+        outcome = admin_change_send(map, admin_change_access(&edit));
+        if (outcome.status != TORC_STALE || admin_now_ms() >= deadline_ms)
+            break;
+    }
+    if (outcome.status == TORC_OK) {
+        /* The edit is made in the tool's copy too. That gives a lower bound of the new version even if the leader dies
+         * before any node has told the tool of it. Only the leader's outcome counts. */
+        (void)admin_change_access_copy(&record, &edit, &text);
+        fetch_newest(map, true /* wants_keys */, &record);
+        *ret_version = record.version;
+    }
+    access_record_fini(&record);
+    return outcome;
+}
+
+/* PREVIOUS { */
 /* The change is applied to the tool's copy too. That gives a lower bound of the new version even if the
  * leader dies before any node has told the tool of it. */
 static uint64_t version_after(const struct cluster_map *map, struct access_record *record,
@@ -202,3 +264,4 @@ enum torc_status admin_access_add_key(const struct cluster_map *map, const struc
     change.n_add_keys = 1;
     return admin_access_change(map, &change, ret_text, ret_version);
 }
+/* } PREVIOUS */

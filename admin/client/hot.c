@@ -1,8 +1,9 @@
-#include "admin/inspect/hot/merge.h"
+#include "admin/client/hot.h"
 
 #include <stdlib.h>
 
 #include "admin/cli/json.h"
+#include "admin/client/messages.h"
 #include "lib/base/assert.h"
 
 struct row {                       /* A key or a shard. The rates are operations a second. */
@@ -95,7 +96,7 @@ static json_t *key_json(const struct merging *merging, const Torc__Wire__HotKey 
 static json_t *row_json(const struct merging *merging, const struct row *row)
 {
     uint32_t shard = row->key != NULL ? row->key->group : (uint32_t)row->id;
-    const uint32_t leader = admin_status_leader(merging->status, shard).node;
+    const uint32_t leader = admin_status_shard(merging->status, shard).leader_node;
     json_t *json = row->key != NULL ? key_json(merging, row->key) : json_object();
     ADMIN_JSON_SET(json, "shard", shard, "leader", admin_json_number(leader != 0, leader),
                    "operations_per_second", operations_of(row), "reads_per_second",
@@ -146,4 +147,52 @@ json_t *admin_hot_merge(const struct admin_status *status, const Torc__Wire__Hot
     free(keys);
     free(shards);
     return result;
+}
+
+/* ---- Asking ---- */
+
+json_t *admin_hot_gather(const struct admin_status *status, size_t limit)
+{
+    Torc__Wire__StatusReply *replies[ADMIN_TARGET_NODES_MAX];
+    const char *reasons[ADMIN_TARGET_NODES_MAX];
+    const Torc__Wire__Hot *answers[ADMIN_TARGET_NODES_MAX];
+    size_t answer_count = 0;
+    json_t *missing = json_array();
+    admin_status_ask_more(status, &ADMIN_MESSAGE(StatusRequest, status_request, .hot = true),
+                          ADMIN_STATUS_TIMEOUT_MS, replies, reasons);
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        if (replies[i] != NULL && replies[i]->hot != NULL) {
+            answers[answer_count++] = replies[i]->hot;
+            continue;
+        }
+        const char *why = replies[i] == NULL               ? reasons[i]
+                          : replies[i]->trouble[0] != '\0' ? "takes part in nothing"
+                                                           : "sends no samples";
+        ADMIN_JSON_APPEND(missing, "node", admin_status_node_id(node), "address",
+                          admin_json_escaped(base_bytes_text(node->address)), "why", why);
+    }
+    json_t *result = admin_hot_merge(status, answers, answer_count, limit);
+    ADMIN_JSON_SET(result, "missing", missing);
+    for (size_t i = 0; i < status->count; i++)
+        torc__wire__status_reply__free_unpacked(replies[i], NULL);
+    return result;
+}
+
+struct base_bytes admin_hot_key(struct admin_caller *caller, const char *address, uint32_t vnode)
+{
+    const Torc__Wire__StatusRequest request =
+        ADMIN_MESSAGE(StatusRequest, status_request, .hot = true);
+    const struct admin_question question = {address, 0, WIRE_TYPE_STATUS_REQUEST, &request.base,
+                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
+    const Torc__Wire__StatusReply *reply =
+        admin_caller_ask(caller, &question, NULL) == TORC_OK ? admin_caller_body(caller) : NULL;
+    const Torc__Wire__HotKey *best = NULL;
+    for (size_t i = 0; reply != NULL && reply->hot != NULL && i < reply->hot->n_keys; i++) {
+        const Torc__Wire__HotKey *key = reply->hot->keys[i];
+        if (key->vnode == vnode && key->name.len > 0 &&
+            (best == NULL || key->reads + key->writes > best->reads + best->writes))
+            best = key;
+    }
+    return best == NULL ? base_bytes_of(NULL, 0) : base_bytes_of(best->name.data, best->name.len);
 }

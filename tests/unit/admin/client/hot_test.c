@@ -1,4 +1,4 @@
-#include "admin/inspect/hot/merge.h"
+#include "admin/client/hot.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>
@@ -19,9 +19,9 @@ static void assert_merged(const Torc__Wire__Hot *const *answers, size_t count, s
  * without listing the key, and a fourth only another shard. Node 6 leads shard 2. */
 Test(hot_merge, adds_the_rates_and_errors_of_nodes)
 {
-    Torc__Wire__ReplicaStatus replica = {.group = 2, .role = 3, .serving = 1}, *replicas = &replica;
-    Torc__Wire__StatusReply reply = {.node = 6, .n_replicas = 1, .replicas = &replicas};
-    status.nodes[status.count++].reply = &reply;
+    struct admin_replica_report replica = {.group = 2, .role = 3, .serving = true};
+    struct admin_node_report report = {.node = 6, .replica_count = 1, .replicas = &replica};
+    status.nodes[status.count++].report = &report;
     Torc__Wire__HotKey key = {.name = {4, (uint8_t *)"<\"\n\xff"},
                               .name_size = 300,
                               .database = 3,

@@ -205,6 +205,15 @@ int admin_fail(const char *format, ...)
     return 1;
 }
 
+bool admin_fail_false(const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    say(format, arguments);
+    va_end(arguments);
+    return false;
+}
+
 int admin_level_require(uint32_t level, uint32_t needed, const char *purpose)
 {
     if (level >= needed)

@@ -50,13 +50,15 @@ extern const char *admin_program; /* "torc-admin", unless another program sets i
  */
 int admin_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int admin_refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Prints the same and returns false, for a function that returns whether it has worked. */
+bool admin_fail_false(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Returns 0 if the cluster's feature `level` is at least `needed`. Otherwise it fails as admin_fail does, and says that
  * the cluster needs that level for `purpose`. Call it before the command changes anything. */
 int admin_level_require(uint32_t level, uint32_t needed, const char *purpose);
 
 enum { ADMIN_SAID_SIZE = 4096 };
-/* Returns the TEXT of the last call of either function, cut if it was too long, or "" before the
+/* Returns the TEXT of the last call of these functions, cut if it was too long, or "" before the
  * first call. */
 const char *admin_said(void);
 

@@ -29,6 +29,12 @@ void admin_append(char *field, size_t field_size, const char *format, ...)
     ADMIN_FORMAT_SIZED(field + used, field_size - used, format);
 }
 
+bool admin_fail_into(char *failure, size_t failure_size, const char *format, ...)
+{
+    ADMIN_FORMAT_SIZED(failure, failure_size, format);
+    return false;
+}
+
 struct admin_text admin_path(const char *dir, const char *name)
 {
     return strlen(dir) + 1 + strlen(name) < ADMIN_TEXT_SIZE ? admin_text("%s/%s", dir, name)

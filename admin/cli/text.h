@@ -36,6 +36,10 @@ void admin_append(char *field, size_t field_size, const char *format, ...)
 #define ADMIN_STORE(array, ...)  admin_store(array, ADMIN_ARRAY_SIZE(array), __VA_ARGS__)
 #define ADMIN_APPEND(array, ...) admin_append(array, ADMIN_ARRAY_SIZE(array), __VA_ARGS__)
 #define ADMIN_ARRAY_SIZE(array)  _Generic(&(array), char(*)[] : sizeof(array))
+/* Store why a function fails, for its caller to show, and return false: `return ADMIN_FAIL_INTO(plan->failure, ...)`. */
+bool admin_fail_into(char *failure, size_t failure_size, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+#define ADMIN_FAIL_INTO(array, ...) admin_fail_into(array, ADMIN_ARRAY_SIZE(array), __VA_ARGS__)
 /* Stores a text with '?' for all but printable ASCII. An object store's bytes are fit for neither a terminal nor JSON. */
 void admin_store_printable(char *field, size_t field_size, const char *text);
 

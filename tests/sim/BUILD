@@ -243,6 +243,7 @@ cc_library(
         "//paxos",
         "//ring",
         "//ring/cluster",
+        "//ring/order",
         "//ring/plan/nodes",
         "//router",
         "//router/cache",

@@ -1,11 +1,13 @@
 /*
  * With --zones, the five nodes of a run with repairs stand on two to four machines, in up to three zones.
  * Machines and zones fail as a whole, nodes restart on other machines, and the operator uses the planners of
- * `node add` and `replica balance`. The first map has no labels: the nodes report them.
+ * `grow` and `replica balance`. The first map has no labels: the nodes report them.
  */
 #include <string.h>
 
+#include "ring/order/tolerance.h"
 #include "ring/plan/nodes/balance.h"
+#include "ring/plan/nodes/replica_plan.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
@@ -68,24 +70,32 @@ static void move_node(struct sim *sim)
 
 /* ---- The operator ---- */
 
-/* Plans the share of a node, or with node 0 a balance. */
-static size_t plan(const struct sim *sim, const struct cluster_map *map, uint32_t node,
+/* Plans as `replica balance` does, or else as an order does that gives nodes their shares. */
+static size_t plan(const struct sim *sim, const struct cluster_map *map, bool is_order,
                    struct cluster_replacement ret_steps[CLUSTER_GROUPS_MAX])
 {
     enum cluster_liveness liveness[SIM_NODES_MAX];
     for (uint32_t i = 0; i < map->node_count; i++)
         liveness[i] =
             sim->hosts[map->nodes[i].id - 1].node == NULL ? CLUSTER_SILENT : CLUSTER_ALIVE;
-    return node == 0 ? cluster_balance_plan(map, liveness, ret_steps)
-                     : cluster_share_plan(map, liveness, node, ret_steps);
+    if (!is_order)
+        return cluster_balance_plan(map, liveness, ret_steps);
+    static const struct cluster_shard_facts shards[SIM_GROUPS_MAX];
+    static const struct cluster_disk disks[SIM_NODES_MAX];
+    static struct cluster_replica_plan planned;
+    const struct cluster_plan_options options = order_tolerance_of_nodes(CLUSTER_BY_VNODES);
+    cluster_replica_plan(&(struct cluster_facts){map, liveness, shards, disks}, &options,
+                         CLUSTER_DRAINED_MOVE, &planned);
+    memcpy(ret_steps, planned.steps, planned.figures.count * sizeof(*ret_steps));
+    return planned.figures.count;
 }
 
-static void order(struct sim *sim, const struct cluster_map *map, uint32_t node)
+static void order(struct sim *sim, const struct cluster_map *map, bool is_order)
 {
     static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
     uint64_t replicas[SIM_GROUPS_MAX * SIM_NODES_MAX];
     uint32_t nodes[SIM_GROUPS_MAX * SIM_NODES_MAX];
-    size_t count = plan(sim, map, node, steps);
+    size_t count = plan(sim, map, is_order, steps);
     if (count == 0)
         return;
     for (size_t i = 0; i < count; i++) {
@@ -100,7 +110,7 @@ static void order(struct sim *sim, const struct cluster_map *map, uint32_t node)
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
     place.replace_replicas = &replace;
-    sim_trace(sim, "planned moves", SIM_TOOL, count, node, 0);
+    sim_trace(sim, "planned moves", SIM_TOOL, count, is_order, 0);
     map_change(sim, &place);
 }
 
@@ -113,7 +123,7 @@ void zones_continue(struct sim *sim, const struct cluster_map *map)
                 map->nodes[i].state != CLUSTER_NODE_REMOVED)
                 repairs_set_state(sim, map->nodes[i].id, CLUSTER_NODE_REMOVED);
         }
-        order(sim, map, 0);
+        order(sim, map, false /* is_order */);
         return;
     }
     uint64_t kind = sim_draw(sim, 0, 19);
@@ -124,7 +134,7 @@ void zones_continue(struct sim *sim, const struct cluster_map *map)
     else if (kind == 2 && may_fail)
         move_node(sim);
     else if (kind == 3 || (kind == 4 && node->state == CLUSTER_NODE_ACTIVE))
-        order(sim, map, kind == 3 ? 0 : node->id);
+        order(sim, map, kind == 4 /* is_order */);
 }
 
 bool zones_are_at_rest(const struct sim *sim, const struct cluster_map *map)
@@ -139,5 +149,5 @@ bool zones_are_at_rest(const struct sim *sim, const struct cluster_map *map)
                                strcmp(node->zone, wanted.zone) != 0)
             return false;
     }
-    return plan(sim, map, 0, steps) == 0;
+    return plan(sim, map, false /* is_order */, steps) == 0;
 }

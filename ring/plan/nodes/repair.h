@@ -78,9 +78,4 @@ size_t cluster_repair_plan_with(const struct cluster_map *map,
                                 const struct cluster_repair_room *room,
                                 struct cluster_replacement *ret_steps, size_t max);
 
-/* Plans the fewest steps that give a node its share of the replicas, from the nodes with the most.
- * `ret_steps` has room for one per group. */
-size_t cluster_share_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
-                          uint32_t node, struct cluster_replacement *ret_steps);
-
 #endif /* TORC_RING_PLAN_NODES_REPAIR_H */

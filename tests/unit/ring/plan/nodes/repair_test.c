@@ -74,21 +74,6 @@ Test(cluster_repair, a_drain_ends_or_has_an_obstacle)
     }
 }
 
-/* A new node gets its share, rounded down, and a second plan is empty. */
-Test(cluster_repair, a_new_node_gets_its_share)
-{
-    const enum cluster_liveness liveness[NODES_MAX] = {CLUSTER_ALIVE};
-    struct base_prng prng = base_prng_seeded(2);
-    for (int round = 0; round < 500; round++) {
-        draw_map(&prng);
-        size_t count = cluster_share_plan(&map, liveness, map.node_count, steps);
-        cr_assert_eq(count, 3 * map.group_count / map.node_count);
-        carry_out(count);
-        cr_assert_eq(cluster_share_plan(&map, liveness, map.node_count, steps), 0);
-        cluster_map_fini(&map);
-    }
-}
-
 /* While all nodes live, the rule never blocks a drain that leaves enough nodes. */
 Test(cluster_repair, a_drain_keeps_the_rule_and_ends)
 {
@@ -109,21 +94,6 @@ Test(cluster_repair, a_drain_keeps_the_rule_and_ends)
         cr_assert_eq(used & drained, 0, "round %d", round);
         cluster_map_fini(&map);
     }
-}
-
-Test(cluster_repair, a_share_keeps_the_rule)
-{
-    const enum cluster_liveness liveness[NODES_MAX] = {CLUSTER_ALIVE};
-    struct base_prng prng = base_prng_seeded(4);
-    size_t total = 0;
-    for (int round = 0; round < 1000; round++) {
-        random_map_draw(&map, &prng, NODES_MAX, SHARDS_MAX);
-        size_t count = cluster_share_plan(&map, liveness, 1, steps);
-        random_map_carry_out(&map, steps, count);
-        total += count;
-        cluster_map_fini(&map);
-    }
-    cr_assert_gt(total, 500);
 }
 
 /* Nodes 1 and 2 are one host, 3 and 4 the next, and so on. Each group is on nodes 1, 3 and 5. */

@@ -233,6 +233,16 @@ def rule_node_core(tree: Tree) -> Iterator[str]:
                     yield f"{path}:{number}: changes the core's `{match.group(1)}`: use a function of core.h"
 
 
+def rule_protobuf(tree: Tree) -> Iterator[str]:
+    """Only admin/client/ sees the wire's messages. Commands read its plain structs, so that they cannot disagree."""
+    pattern = re.compile(r"\b(?:Torc__|torc__|TORC__|ProtobufC|protobuf_c)\w*|\w+\.pb-c\.h|admin/client/messages\.h")
+    for path, text in tree.items():
+        if is_c(path) and path.startswith("admin/") and not path.startswith("admin/client/"):
+            for number, line in lines_of(text):
+                for match in pattern.finditer(line):
+                    yield f"{path}:{number}: {match.group()}: use a struct or a function of admin/client/"
+
+
 def rule_batch_states(tree: Tree) -> Iterator[str]:
     """In router/transaction, only one file sets the phase of a batch, and only one sets its failure."""
     folder = "router/transaction/"

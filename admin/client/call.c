@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
-#include "admin/cli/wait.h"
 #include "admin/client/keys.h"
 #include "admin/client/messages.h"
 #include "admin/client/proxies.h"

@@ -183,23 +183,21 @@ bool admin_names_pod(const char *address, struct admin_pod *ret_pod)
            admin_names_is_plain(ret_pod->name) && admin_names_is_plain(ret_pod->namespace);
 }
 
-bool admin_names_dead_machine(const struct admin_status *status, uint32_t node,
-                              char ret_name[CLUSTER_HOST_SIZE])
+struct admin_dead_name admin_names_dead(const struct admin_status *status, uint32_t node)
 {
     const struct cluster_map_node *dead = admin_map_node(status->map, node);
-    admin_store(ret_name, CLUSTER_HOST_SIZE, "%u", node);
-    if (dead == NULL || !admin_names_is_plain(dead->host) || is_number(dead->host))
-        return false;
-    const struct name host = name_of(dead->host);
-    for (size_t i = 0; i < status->map->node_count; i++) {
+    struct admin_dead_name name = {
+        dead != NULL && admin_names_is_plain(dead->host) && !is_number(dead->host), ""};
+    for (size_t i = 0; name.is_machine && i < status->map->node_count; i++) {
+        const struct name host = name_of(dead->host);
         const struct cluster_map_node *other = &status->map->nodes[i];
         const struct admin_node_report *report = admin_status_report(status, other->id);
-        if (is_equal(name_of(other->host), host) ? report != NULL && report->initialised
-                                                 : is_in_address(other->address, HOST, host))
-            return false;
+        name.is_machine = is_equal(name_of(other->host), host)
+                              ? report == NULL || !report->initialised
+                              : !is_in_address(other->address, HOST, host);
     }
-    admin_store(ret_name, CLUSTER_HOST_SIZE, "%s", dead->host);
-    return true;
+    ADMIN_STORE(name.text, "%s", name.is_machine ? dead->host : admin_text("%u", node).text);
+    return name;
 }
 
 bool admin_names_former_node(const struct cluster_map *map, const char *name)

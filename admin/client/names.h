@@ -36,10 +36,13 @@ struct admin_pod {
 };
 /* Whether a node's address has such a name, with plain parts. Advice about that cluster must not name ssh or torc-setup. */
 bool admin_names_pod(const char *address, struct admin_pod *ret_pod);
-/* For advice about a dead node. If no node of its host answers with a map, writes the host and returns true.
- * Otherwise, or if a command would take that name for other nodes too, writes the node's number. */
-bool admin_names_dead_machine(const struct admin_status *status, uint32_t node,
-                              char ret_name[CLUSTER_HOST_SIZE]);
+struct admin_dead_name {
+    bool is_machine;
+    char text[CLUSTER_HOST_SIZE];
+};
+/* For advice about a dead node. If no node of its host answers with a map, returns the host. Otherwise, or if a command
+ * would take that name for other nodes too, returns the node's number. */
+struct admin_dead_name admin_names_dead(const struct admin_status *status, uint32_t node);
 
 /* For a command that takes one node. Returns NULL after it has printed that the name is unknown, or which
  * nodes it stands for. */

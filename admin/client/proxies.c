@@ -6,7 +6,6 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
-#include "admin/client/messages.h"
 #include "lib/base/alloc.h"
 #include "lib/base/descriptors.h"
 #include "lib/net/call.h"

@@ -49,3 +49,19 @@ const char *admin_read_ask(struct admin_caller *caller, const struct admin_readi
     base_free(base_allocator_system(), bytes, capacity);
     return status == TORC_OK ? answer_read(&envelope, ret_answer) : "the leader does not answer";
 }
+
+const char *admin_read_keys(struct admin_caller *caller, const char *address, uint32_t shard,
+                            uint64_t token, uint64_t count, struct wire_result *ret_page)
+{
+    const struct wire_op scan = {
+        .type = WIRE_OP_SCAN, .flags = WIRE_OP_ALL_DATABASES, .a = token, .b = count};
+    struct wire_answer answer;
+    const char *problem =
+        address == NULL
+            ? "it has no leader"
+            : admin_read_ask(caller, &(struct admin_reading){address, shard, &scan, 1}, &answer);
+    if (problem == NULL &&
+        (!wire_result_next(&answer, &(size_t){0}, ret_page) || ret_page->kind != WIRE_RESULT_KEYS))
+        return "the leader's answer cannot be read";
+    return problem;
+}

@@ -21,4 +21,9 @@ struct admin_reading {
 const char *admin_read_ask(struct admin_caller *caller, const struct admin_reading *reading,
                            struct wire_answer *ret_answer);
 
+/* Lists about `count` keys of all databases, from a token on, as a SCAN does. `address` is NULL if the shard has no
+ * leader. Returns as admin_read_ask does. */
+const char *admin_read_keys(struct admin_caller *caller, const char *address, uint32_t shard,
+                            uint64_t token, uint64_t count, struct wire_result *ret_page);
+
 #endif /* TORC_ADMIN_CLIENT_READ_H */

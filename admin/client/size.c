@@ -70,14 +70,9 @@ static bool keys_keep(struct sample *sample, struct base_bytes keys)
 
 static bool keys_ask_once(struct sample *sample)
 {
-    struct wire_op scan = {
-        .type = WIRE_OP_SCAN, .flags = WIRE_OP_ALL_DATABASES, .a = sample->end, .b = KEYS_WANTED};
-    struct wire_answer answer;
     struct wire_result result;
-    size_t cursor = 0;
-    struct admin_reading reading = {sample->address, sample->group, &scan, 1 /* operation */};
-    if (admin_read_ask(sample->caller, &reading, &answer) != NULL ||
-        !wire_result_next(&answer, &cursor, &result) || result.kind != WIRE_RESULT_KEYS ||
+    if (admin_read_keys(sample->caller, sample->address, sample->group, sample->end, KEYS_WANTED,
+                        &result) != NULL ||
         (result.number != 0 && result.number <= sample->end))
         return false;
     sample->end = result.number;

@@ -5,7 +5,6 @@
 #include "admin/cli/report.h"
 #include "admin/client/map.h"
 #include "admin/client/messages.h"
-#include "lib/base/version.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/recovery.h"
 

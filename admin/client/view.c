@@ -10,7 +10,6 @@
 #include "admin/client/level.h"
 #include "admin/client/map.h"
 #include "admin/client/name_wait.h"
-#include "admin/client/names.h"
 
 enum { STALL_MS = 10000, STALL_PAUSE_MS = 50 };
 
@@ -174,17 +173,10 @@ static bool refresh(struct admin_view *view, bool may_skip)
     return skips;
 }
 
-static bool has_all_leaders(const struct admin_view *view)
-{
-    uint32_t at = 0;
-    while (at < view->map.group_count && admin_view_is_led(view, view->map.groups[at].id))
-        at++;
-    return at == view->map.group_count;
-}
-
 void admin_view_refresh(struct admin_view *view)
 {
-    if (refresh(view, view->is_hurried) && !has_all_leaders(view))
+    if (refresh(view, view->is_hurried) && (!admin_view_is_led(view, CLUSTER_PLACEMENT_GROUP) ||
+                                            admin_view_count_leaderless(view) > 0))
         refresh(view, false /* may_skip */);
 }
 
@@ -254,6 +246,14 @@ bool admin_view_is_led(const struct admin_view *view, uint32_t id)
     return admin_view_shard(view, id).leader != NULL;
 }
 
+uint32_t admin_view_count_leaderless(const struct admin_view *view)
+{
+    uint32_t count = 0;
+    for (uint32_t g = 1; g < view->map.group_count; g++)
+        count += !admin_view_is_led(view, view->map.groups[g].id);
+    return count;
+}
+
 /* ---- Arguments ---- */
 
 static bool read_id(const char *text, uint32_t *ret_id)
@@ -261,12 +261,6 @@ static bool read_id(const char *text, uint32_t *ret_id)
     unsigned long long id = strtoull(text, NULL, 10);
     *ret_id = (uint32_t)id;
     return text[0] != '\0' && text[strspn(text, "0123456789")] == '\0' && id <= UINT32_MAX;
-}
-
-const struct cluster_map_node *admin_view_named_node(const struct admin_view *view,
-                                                     const char *text)
-{
-    return admin_names_one(&view->map, text);
 }
 
 const struct cluster_map_group *admin_view_named_group(const struct admin_view *view,
@@ -279,9 +273,4 @@ const struct cluster_map_group *admin_view_named_group(const struct admin_view *
         admin_refuse("the cluster has no shard '%s'; `torc-admin replica list` shows their numbers",
                      text);
     return group;
-}
-
-bool admin_view_names_former_node(const struct admin_view *view, const char *text)
-{
-    return admin_names_former_node(&view->map, text);
 }

@@ -64,14 +64,12 @@ bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node);
  * counts as none. */
 struct admin_shard admin_view_shard(const struct admin_view *view, uint32_t id);
 bool admin_view_is_led(const struct admin_view *view, uint32_t id);
+/* Counts the shards without a leader, other than shard 0. */
+uint32_t admin_view_count_leaderless(const struct admin_view *view);
 
-/* These find what an argument names. They return NULL after they have printed what is wrong. */
-const struct cluster_map_node *admin_view_named_node(const struct admin_view *view,
-                                                     const char *text);
+/* Finds the shard that an argument names. Returns NULL after it has printed what is wrong. */
 const struct cluster_map_group *admin_view_named_group(const struct admin_view *view,
                                                        const char *text);
-/* Whether the argument names a node that has left the cluster. */
-bool admin_view_names_former_node(const struct admin_view *view, const char *text);
 
 /* PREVIOUS { */
 static inline const Torc__Wire__ReplicaStatus *

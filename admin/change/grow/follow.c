@@ -14,7 +14,6 @@
 #include "admin/client/map.h"
 #include "admin/inspect/status/order.h"
 #include "admin/inspect/status/progress.h"
-#include "ring/cluster/order_change.h"
 #include "ring/order/step.h"
 
 enum {

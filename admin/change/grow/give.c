@@ -11,7 +11,6 @@
 #include "admin/client/names.h"
 #include "lib/base/entropy.h"
 #include "ring/cluster/order_change.h"
-#include "ring/cluster/order_codec.h"
 #include "ring/cluster/settings.h"
 
 enum { LOOK_INTERVAL_MS = 200 };
@@ -76,14 +75,13 @@ static uint32_t silent_node(const struct admin_resize *run)
 
 static int refuse_silent(const struct admin_view *view, uint32_t node)
 {
-    char name[CLUSTER_HOST_SIZE];
     if (admin_view_is_in_trouble(view, node))
         return admin_fail("node %u " ADMIN_VIEW_TROUBLE, node);
-    admin_names_dead_machine(&view->status, node, name);
+    const struct admin_dead_name dead = admin_names_dead(&view->status, node);
     return admin_fail("node %u does not answer, and the plan needs all nodes. Start it; if it is "
                       "gone for good, run `torc-admin shrink %s --dead` or `torc-admin replace %s "
                       "--with MACHINE`. Then run this command again",
-                      node, name, name);
+                      node, dead.text, dead.text);
 }
 
 static int refuse_plan(const struct admin_resize *run)

@@ -8,6 +8,7 @@
 #include "admin/change/nodes/rule.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
+#include "admin/client/names.h"
 #include "ring/order/guard.h"
 
 #define NODE_HELP ADMIN_RESIZE_HELP "  plan                 as in `grow`\n"
@@ -146,8 +147,8 @@ static int remove_node(struct admin_resize *run)
 {
     const struct admin_view *view = &run->command.view;
     const char *name = run->command.arguments[0];
-    const bool has_left = admin_view_names_former_node(view, name);
-    const struct cluster_map_node *node = has_left ? NULL : admin_view_named_node(view, name);
+    const bool has_left = admin_names_former_node(&view->map, name);
+    const struct cluster_map_node *node = has_left ? NULL : admin_names_one(&view->map, name);
     if (!has_left && node == NULL)
         return 2;
     if (!has_left && node->state == CLUSTER_NODE_ACTIVE) {

@@ -13,7 +13,6 @@
 #include "admin/client/map.h"
 #include "admin/client/size.h"
 #include "lib/base/number.h"
-#include "ring/cluster/balancing_codec.h"
 #include "ring/cluster/decision.h"
 
 static_assert((int)ADMIN_TEXTS_MAX <= CLUSTER_ORDER_WEIGHTS_MAX);

@@ -12,6 +12,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/level.h"
+#include "admin/client/names.h"
 #include "ring/cluster/addresses.h"
 
 enum { ASK_MS = 3000, STORE_MS = 15000, PAUSE_MS = 100 };
@@ -150,7 +151,7 @@ static int change_address(struct admin_order *order, struct cluster_map_node *no
 static int set_address(struct admin_order *order)
 {
     struct cluster_map_node node;
-    const struct cluster_map_node *named = admin_view_named_node(&order->view, order->arguments[0]);
+    const struct cluster_map_node *named = admin_names_one(&order->view.map, order->arguments[0]);
     int code =
         named == NULL ? 2 : admin_moved_find(&order->view.map, order->arguments[1], named, &node);
     if (code != 0)

@@ -11,7 +11,6 @@
 #include "admin/change/nodes/order.h"
 #include "admin/change/nodes/rule.h"
 #include "admin/inspect/status/order.h"
-#include "ring/cluster/balancing_codec.h"
 #include "ring/plan/nodes/disks.h"
 #include "ring/plan/nodes/replica_plan.h"
 #include "ring/order/tolerance.h"

@@ -23,15 +23,6 @@ int admin_facts_read_by(const char *text, const struct cluster_map *map,
 
 /* ---- Gathering ---- */
 
-static bool all_are_led(const struct admin_view *view)
-{
-    for (uint32_t g = 1; g < view->map.group_count; g++) {
-        if (!admin_view_is_led(view, view->map.groups[g].id))
-            return false;
-    }
-    return true;
-}
-
 int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
                        struct admin_facts *ret_facts)
 {
@@ -44,7 +35,7 @@ int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
     if (view->status.map == NULL)
         return admin_fail(ADMIN_NO_MORE_ANSWERS);
     /* A shard without a leader tells no usage, and must not keep the others from being balanced. */
-    bool waits = all_are_led(view), by_load = by == CLUSTER_BY_LOAD;
+    bool waits = admin_view_count_leaderless(view) == 0, by_load = by == CLUSTER_BY_LOAD;
     if (waits)
         (void)admin_usage_wait(&view->status, by_load, USAGE_WAIT_MS, &usage);
     else

@@ -34,11 +34,8 @@ static bool has_to_change(const struct admin_view *view, const struct cluster_sp
 __attribute__((format(printf, 2, 3))) static bool block(struct admin_goal_rest *rest,
                                                         const char *format, ...)
 {
-    va_list arguments;
-    va_start(arguments, format);
     if (rest->blocked++ == 0)
-        vsnprintf(rest->text, sizeof(rest->text), format, arguments);
-    va_end(arguments);
+        ADMIN_FORMAT(rest->text, format);
     return true;
 }
 

@@ -10,6 +10,7 @@
 #include "admin/change/nodes/facts.h"
 #include "admin/change/nodes/leaders.h"
 #include "admin/client/changes.h"
+#include "admin/client/names.h"
 #include "ring/order/tolerance.h"
 
 enum { BALANCE_ROUNDS_MAX = 3 };
@@ -32,7 +33,7 @@ static int transfer(struct admin_view *view, char **arguments, bool json)
 {
     const struct cluster_map_group *group = admin_view_named_group(view, arguments[0]);
     const struct cluster_map_node *node =
-        group == NULL ? NULL : admin_view_named_node(view, arguments[1]);
+        group == NULL ? NULL : admin_names_one(&view->map, arguments[1]);
     if (node == NULL)
         return 2;
     const char *obstacle = admin_facts_obstacle(view, cluster_map_replica_on(group, node->id));

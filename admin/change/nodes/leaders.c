@@ -4,7 +4,6 @@
 #include "admin/cli/wait.h"
 #include "admin/client/changes.h"
 #include "admin/client/facts.h"
-#include "ring/cluster/balancing_codec.h"
 
 enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
 
@@ -157,9 +156,7 @@ static int store_wanted(const struct admin_view *view, const struct cluster_lead
 /* A balance that leaves shards without a leader has not reached its goal. */
 static int check_all_are_led(const struct admin_view *view)
 {
-    uint32_t count = 0;
-    for (uint32_t g = 1; g < view->map.group_count; g++)
-        count += !admin_view_is_led(view, view->map.groups[g].id);
+    const uint32_t count = admin_view_count_leaderless(view);
     if (count == 0)
         return 0;
     return admin_fail("%u %s no leader, so the command balanced only the other shards; "

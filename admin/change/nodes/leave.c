@@ -10,6 +10,7 @@
 #include "admin/change/nodes/order.h"
 #include "admin/change/nodes/preview.h"
 #include "admin/change/nodes/rule.h"
+#include "admin/client/names.h"
 #include "admin/inspect/status/room.h"
 
 static void warn_of_room(FILE *out, const struct admin_view *view, uint32_t node)
@@ -26,9 +27,7 @@ static void describe(const struct admin_order *order, const struct cluster_map_n
                      enum cluster_node_state state)
 {
     FILE *out = admin_out();
-    uint32_t replicas = 0;
-    for (uint32_t g = 0; g < order->view.map.group_count; g++)
-        replicas += cluster_map_replica_on(&order->view.map.groups[g], node->id) != NULL;
+    const uint32_t replicas = admin_map_replicas_on(&order->view.map, node->id);
     fprintf(out, "Node %u at %s ", node->id, node->address);
     if (replicas == 0)
         fputs("has no replicas", out);
@@ -68,7 +67,7 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
 
 static int drain(struct admin_order *order)
 {
-    const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);
+    const struct cluster_map_node *node = admin_names_one(&order->view.map, order->arguments[0]);
     if (node == NULL)
         return 2;
     if (!order->flag) {

@@ -8,6 +8,7 @@
 #include "admin/change/nodes/order.h"
 #include "admin/change/nodes/preview.h"
 #include "admin/change/nodes/remaining.h"
+#include "admin/client/names.h"
 
 /* Returns 0, or 1 after it has printed that the move would break the rule for hosts and zones. */
 static int check_rule(const struct admin_order *order, const struct cluster_map_group *group,
@@ -48,9 +49,9 @@ static int replace(struct admin_order *order)
     const struct admin_view *view = &order->view;
     const struct cluster_map_group *group = admin_view_named_group(view, order->arguments[0]);
     const struct cluster_map_node *from =
-        group == NULL ? NULL : admin_view_named_node(view, order->arguments[1]);
+        group == NULL ? NULL : admin_names_one(&view->map, order->arguments[1]);
     const struct cluster_map_node *to =
-        from == NULL || order->text == NULL ? from : admin_view_named_node(view, order->text);
+        from == NULL || order->text == NULL ? from : admin_names_one(&view->map, order->text);
     if (to == NULL)
         return 2;
     if (to == from && group->id != CLUSTER_PLACEMENT_GROUP && keeps_its_replicas(view, to->id))

@@ -9,6 +9,7 @@
 #include "admin/change/nodes/commands.h"
 #include "admin/change/nodes/order.h"
 #include "admin/change/nodes/rule.h"
+#include "admin/client/names.h"
 
 static int set_zone(struct admin_order *order)
 {
@@ -19,7 +20,7 @@ static int set_zone(struct admin_order *order)
     if (!cluster_label_fits(zone, CLUSTER_ZONE_SIZE))
         return admin_refuse("the name of a zone has at most %d letters, digits, '.', '-' and '_'",
                             CLUSTER_ZONE_SIZE - 1);
-    const struct cluster_map_node *node = admin_view_named_node(view, order->arguments[0]);
+    const struct cluster_map_node *node = admin_names_one(&view->map, order->arguments[0]);
     if (node == NULL)
         return 2;
     /* The node would report its setting again at once. */

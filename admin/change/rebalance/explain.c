@@ -2,6 +2,7 @@
 
 #include <jansson.h>
 
+#include "admin/change/rebalance/moves.h"
 #include "admin/cli/decision.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -15,12 +16,20 @@
 
 enum { KEY_SIZE_MAX = 4096 };
 
-struct admin_explanation admin_explain(const struct admin_status *status,
-                                       const struct admin_moves *moves, struct base_bytes key)
+struct explanation {
+    struct base_bytes key;
+    const struct admin_move *move; /* State of the key's vnode. */
+    uint32_t owner, target;        /* Group ids, as the map has them. */
+    uint32_t others;               /* Number of other vnodes that the owner should give away. */
+};
+
+/* The result borrows from the key, the status and the moves. */
+static struct explanation explain(const struct admin_status *status,
+                                  const struct admin_moves *moves, struct base_bytes key)
 {
     const struct cluster_map *map = status->map;
     uint32_t vnode = ring_vnode(ring_token(key, map->vnode_bits), map->vnode_bits);
-    struct admin_explanation explanation = {
+    struct explanation explanation = {
         .key = key,
         .move = &moves->items[vnode],
         .owner = map->owners[vnode],
@@ -32,8 +41,8 @@ struct admin_explanation admin_explain(const struct admin_status *status,
     return explanation;
 }
 
-static void move_print(const struct admin_explanation *explanation,
-                       const struct admin_reasons *reasons, FILE *out)
+static void move_print(const struct explanation *explanation, const struct admin_reasons *reasons,
+                       FILE *out)
 {
     const struct admin_move *move = explanation->move;
     fprintf(out, "move    from shard %u to %u: it %s", move->from, move->to,
@@ -57,9 +66,9 @@ static void pacing_print(const struct admin_status *status, uint32_t group, FILE
     json_decref(list);
 }
 
-void admin_explain_print(const struct admin_explanation *explanation,
-                         const struct admin_status *status, const struct admin_moves *moves,
-                         FILE *out)
+static void explanation_print(const struct explanation *explanation,
+                              const struct admin_status *status, const struct admin_moves *moves,
+                              FILE *out)
 {
     static struct admin_reasons reasons;
     char key[512];
@@ -104,7 +113,7 @@ static void figure_print(const struct admin_figures *figures, uint32_t vnode)
 }
 
 /* Returns 0, or 1 after it has printed what is wrong. */
-static int explanation_print_json(const struct admin_explanation *explanation,
+static int explanation_print_json(const struct explanation *explanation,
                                   const struct admin_status *status,
                                   const struct admin_moves *moves,
                                   const struct admin_figures *figures)
@@ -163,13 +172,13 @@ int admin_explain_main(int argc, char **argv)
     if (code != 0)
         return code;
     admin_moves_read(&view.status, &moves);
-    struct admin_explanation explanation = admin_explain(&view.status, &moves, key);
+    struct explanation explanation = explain(&view.status, &moves, key);
     struct admin_figures figures;
     admin_figures_ask(&view.status, view.status.map, &figures);
     if (line.json) {
         code = explanation_print_json(&explanation, &view.status, &moves, &figures);
     } else {
-        admin_explain_print(&explanation, &view.status, &moves, stdout);
+        explanation_print(&explanation, &view.status, &moves, stdout);
         figure_print(&figures, explanation.move->vnode);
     }
     admin_figures_free(&figures);

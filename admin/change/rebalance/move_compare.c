@@ -9,7 +9,6 @@
 #include "admin/change/rebalance/moves.h"
 #include "admin/client/view.h"
 #include "lib/base/log.h"
-#include "ring/token.h"
 
 enum { LISTED_MAX = 1000 };
 

@@ -76,16 +76,11 @@ struct search {
 static bool page_ask(struct search *search)
 {
     unsigned bits = search->map->vnode_bits;
-    struct wire_op scan = {
-        .type = WIRE_OP_SCAN, .flags = WIRE_OP_ALL_DATABASES, .a = search->token, .b = PAGE_KEYS};
-    struct admin_reading reading = {search->address, search->shard, &scan, 1 /* operation */};
-    struct wire_answer answer;
     struct wire_result result;
     struct base_bytes key;
     uint64_t token;
-    size_t cursor = 0;
-    if (admin_read_ask(search->caller, &reading, &answer) != NULL ||
-        !wire_result_next(&answer, &cursor, &result) || result.kind != WIRE_RESULT_KEYS)
+    if (admin_read_keys(search->caller, search->address, search->shard, search->token, PAGE_KEYS,
+                        &result) != NULL)
         return false;
     search->has_more =
         result.number > search->token && ring_vnode(result.number, bits) == search->vnode;
@@ -97,7 +92,7 @@ static bool page_ask(struct search *search)
         memcpy(search->memory, result.bytes.data, result.bytes.size);
     struct base_bytes listed = base_bytes_of(search->memory, result.bytes.size);
     search->count = 0;
-    for (cursor = 0;
+    for (size_t cursor = 0;
          search->count < PAGE_KEYS && wire_key_next(listed, &cursor, &token, &key) == TORC_OK &&
          ring_vnode(token, bits) == search->vnode;
          search->count++) {

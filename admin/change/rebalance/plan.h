@@ -17,7 +17,6 @@
 #include "shard/move/pace.h"
 #include "ring/plan/vnodes/balancer.h"
 #include "ring/plan/vnodes/planner.h"
-#include "lib/wire/torc.pb-c.h"
 
 enum { ADMIN_PLAN_NAME_SIZE = 128 };
 

@@ -23,6 +23,7 @@ cc_library(
     deps = [
         "//admin/cli:text",
         "//admin/client:leader",
+        "//lib/access",
         "//lib/base",
         "//lib/wire:proto",
         "//ring/cluster",

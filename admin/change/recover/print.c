@@ -202,32 +202,23 @@ json_t *admin_recover_report_json(const struct cluster_map *map)
 
 /* ---- What to do next ---- */
 
-static void name_print(ProtobufCBinaryData name, FILE *out)
-{
-    json_t *escaped = admin_json_escaped(base_bytes_of(name.data, name.len));
-    fputs(json_string_value(escaped), out);
-    json_decref(escaped);
-}
-
-static void access_print(const Torc__Wire__AccessRecord *access, FILE *out)
+static void access_print(const struct access_record *access, FILE *out)
 {
     admin_print(out, "* Revoked access keys and old passwords may be back. Check these with\n"
                      "  `torc-admin access list` and `torc-admin user list`:\n");
-    for (size_t i = 0; i < access->n_keys; i++) {
-        const Torc__Wire__AccessKey *key = access->keys[i];
-        fprintf(out, "    key  %s (%s)\n", access_key_name_fits(key->name) ? key->name : "?",
-                access_role_name((enum access_role)key->role));
-    }
-    for (size_t i = 0; i < access->n_users; i++) {
-        fprintf(out, "    user ");
-        name_print(access->users[i]->name, out);
-        fputc('\n', out);
+    for (size_t i = 0; i < access->key_count; i++)
+        fprintf(out, "    key  %s (%s)\n", access->keys[i].name,
+                access_role_name(access->keys[i].role));
+    for (size_t i = 0; i < access->user_count; i++) {
+        json_t *name = admin_json_escaped(access->users[i].name);
+        fprintf(out, "    user %s\n", json_string_value(name));
+        json_decref(name);
     }
 }
 
 void admin_recover_advice_print(const struct cluster_map *map,
                                 const struct admin_recover_plan *plan,
-                                const Torc__Wire__AccessRecord *access, FILE *out)
+                                const struct access_record *access, FILE *out)
 {
     size_t places = 0, active = 0;
     bool lacks_nodes = false;
@@ -264,7 +255,7 @@ void admin_recover_advice_print(const struct cluster_map *map,
         fprintf(out, "* The recovered map has no history. If the cluster had one, make sure that "
                      "its recorder\n"
                      "  runs: the recorder turns the history on again.\n");
-    if (access != NULL && access->n_keys + access->n_users > 0)
+    if (access->key_count + access->user_count > 0)
         access_print(access, out);
     fprintf(out,
             "* Repeat the changes of limits, nodes, keys and users that you made shortly before "

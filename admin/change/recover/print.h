@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "admin/change/recover/plan.h"
+#include "lib/access/record.h"
 
 enum { ADMIN_RECOVER_LIST_SIZE = CLUSTER_GROUPS_MAX * sizeof("4294967295, ") };
 /* Writes at most CLUSTER_GROUPS_MAX ids with the separator, which has at most two bytes. Returns `text`. */
@@ -20,9 +21,9 @@ json_t *admin_recover_plan_json(const struct admin_recover_plan *plan);
 /* A recovery must have ended in the map. */
 void admin_recover_report_print(const struct cluster_map *map, FILE *out);
 json_t *admin_recover_report_json(const struct cluster_map *map);
-/* Prints what the operator has to do after a recovery. `access` may be NULL. */
+/* Prints what the operator has to do after a recovery.  */
 void admin_recover_advice_print(const struct cluster_map *map,
                                 const struct admin_recover_plan *plan,
-                                const Torc__Wire__AccessRecord *access, FILE *out);
+                                const struct access_record *access, FILE *out);
 
 #endif /* TORC_ADMIN_CHANGE_RECOVER_PRINT_H */

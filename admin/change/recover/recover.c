@@ -40,7 +40,7 @@ struct command {
 /* A lost node leaves the map with its last replica. The same command must work after that too. */
 static int add_lost(struct command *command, const char *name)
 {
-    return admin_view_names_former_node(&command->view, name)
+    return admin_names_former_node(&command->view.map, name)
                ? 0
                : admin_names_mark_with_zones(&command->view.map, name, command->is_lost);
 }
@@ -200,8 +200,12 @@ static int carry_out(struct command *command)
         admin_print(out, "  the recovery has ended, but %s\n", admin_recover_run_text(run));
     fputc('\n', out);
     print_report(admin_recover_run_map(run));
-    admin_recover_advice_print(admin_recover_run_map(run), admin_recover_run_plan(run),
-                               admin_recover_run_access(run), out);
+    struct access_record access;
+    access_record_init(&access, base_allocator_system());
+    admin_recover_run_access(run, &access);
+    admin_recover_advice_print(admin_recover_run_map(run), admin_recover_run_plan(run), &access,
+                               out);
+    access_record_fini(&access);
     return 0;
 }
 

@@ -9,6 +9,7 @@
 #include "admin/change/recover/run_int.h"
 #include "admin/cli/text.h"
 #include "admin/client/leader.h"
+#include "lib/access/codec.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "ring/cluster/codec.h"
@@ -511,7 +512,8 @@ const struct cluster_map *admin_recover_run_map(const struct admin_recover_run *
     return &run->survey.map;
 }
 
-const Torc__Wire__AccessRecord *admin_recover_run_access(const struct admin_recover_run *run)
+void admin_recover_run_access(const struct admin_recover_run *run, struct access_record *record)
 {
-    return run->access;
+    if (run->access != NULL)
+        (void)access_record_read(run->access, record);
 }

@@ -10,6 +10,7 @@
 #define TORC_ADMIN_CHANGE_RECOVER_RUN_H
 
 #include "admin/change/recover/plan.h"
+#include "lib/access/record.h"
 
 struct admin_recover_run;
 
@@ -60,7 +61,7 @@ const char *admin_recover_run_text(struct admin_recover_run *run);
 const struct admin_recover_plan *admin_recover_run_plan(const struct admin_recover_run *run);
 /* The newest map that the run has seen. After DONE it has the report of what may be lost. */
 const struct cluster_map *admin_recover_run_map(const struct admin_recover_run *run);
-/* The newest access record that the run has seen. NULL: there is none. Valid until the next answer. */
-const Torc__Wire__AccessRecord *admin_recover_run_access(const struct admin_recover_run *run);
+/* Replaces `record` by the newest access record that the run has seen, if there is a valid one. */
+void admin_recover_run_access(const struct admin_recover_run *run, struct access_record *record);
 
 #endif /* TORC_ADMIN_CHANGE_RECOVER_RUN_H */

@@ -8,9 +8,7 @@
 #include "admin/configure/access/commands.h"
 #include "admin/client/access.h"
 #include "admin/cli/json.h"
-#include "admin/cli/report.h"
 #include "admin/client/target.h"
-#include "lib/net/key.h"
 
 enum { SECOND_LOOK_MS = 100 };
 

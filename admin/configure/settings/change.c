@@ -1,7 +1,6 @@
 /* Changes the settings in the map, and waits for the shards. */
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
-#include "admin/client/call.h"
 #include "admin/configure/settings/commands.h"
 
 enum { LOOK_INTERVAL_MS = 20, LOOK_INTERVAL_MAX_MS = 500, PATIENCE_MS = 30000 };

@@ -3,7 +3,6 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
-#include "admin/client/call.h"
 #include "admin/client/indexes.h"
 #include "admin/configure/settings/commands.h"
 

@@ -7,7 +7,6 @@
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
 #include "admin/configure/settings/long_keys.h"
-#include "ring/cluster/codec.h"
 
 static void print_limit(FILE *out, const char *name, uint32_t before, uint32_t after)
 {

@@ -12,22 +12,11 @@ enum { PAGE_KEYS = 1000, PATIENCE_MS = 10000, PAUSE_MS = 100, NAME_SHOWN = 60 };
 static const char *page_ask(struct admin_view *view, struct admin_caller *caller, uint32_t shard,
                             uint64_t from, struct wire_result *ret_page)
 {
-    const struct wire_op scan = {
-        .type = WIRE_OP_SCAN, .flags = WIRE_OP_ALL_DATABASES, .a = from, .b = PAGE_KEYS};
-    struct admin_reading reading = {.group = shard, .ops = &scan, .op_count = 1};
     for (struct admin_wait wait = admin_wait_for(PATIENCE_MS, PAUSE_MS);;
          admin_view_refresh(view)) {
-        struct wire_answer answer;
-        size_t cursor = 0;
-        reading.address = admin_status_shard(&view->status, shard).leader_address;
-        const char *problem = reading.address == NULL ? "it has no leader"
-                                                      : admin_read_ask(caller, &reading, &answer);
-        if (problem == NULL)
-            return wire_result_next(&answer, &cursor, ret_page) &&
-                           ret_page->kind == WIRE_RESULT_KEYS
-                       ? NULL
-                       : "the leader's answer cannot be read";
-        if (!admin_wait_next(&wait))
+        const char *address = admin_status_shard(&view->status, shard).leader_address;
+        const char *problem = admin_read_keys(caller, address, shard, from, PAGE_KEYS, ret_page);
+        if (problem == NULL || !admin_wait_next(&wait))
             return problem;
     }
 }

@@ -310,17 +310,16 @@ static const char *replacement_of(const struct admin_status *status)
 /* `grow` refuses while a node is unreachable, and a new machine is then most likely meant to replace that node. */
 static struct admin_text newcomer_help(const struct admin_status *status, const char *address)
 {
-    char name[CLUSTER_HOST_SIZE];
     struct admin_text text = admin_text("`torc-admin grow %s` takes it in", address);
     for (size_t i = 0; i < status->map->node_count; i++) {
         const uint32_t id = status->map->nodes[i].id;
         if (admin_status_with_data(status, id) != NULL ||
             admin_map_replicas_on(status->map, id) == 0)
             continue;
-        const bool is_machine = admin_names_dead_machine(status, id, name);
+        const struct admin_dead_name dead = admin_names_dead(status, id);
         admin_text_add(&text,
                        ". If %s %s is gone for good, run `torc-admin replace %s --with %s` instead",
-                       is_machine ? "machine" : "node", name, name, address);
+                       dead.is_machine ? "machine" : "node", dead.text, dead.text, address);
         break;
     }
     return text;
@@ -423,12 +422,11 @@ static void numberless_judge(const struct admin_status *status,
 static void wiped_judge(const struct admin_status *status, const struct admin_status_node *node,
                         struct admin_health *health)
 {
-    char name[CLUSTER_HOST_SIZE];
     struct admin_text help = {""};
-    admin_names_dead_machine(status, node->id, name);
+    const struct admin_dead_name dead = admin_names_dead(status, node->id);
     if (admin_members_allow_repair(status, node->id))
-        admin_text_add(&help, "If the data is lost, run `torc-admin replace %s --with %s`", name,
-                       node->address);
+        admin_text_add(&help, "If the data is lost, run `torc-admin replace %s --with %s`",
+                       dead.text, node->address);
     else
         help = no_majority_help(status);
     admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, node->id),
@@ -445,8 +443,7 @@ static void wiped_judge(const struct admin_status *status, const struct admin_st
 static void down_judge(const struct admin_status *status, const struct admin_status_node *node,
                        struct admin_health *health)
 {
-    char name[CLUSTER_HOST_SIZE];
-    const bool is_machine = admin_names_dead_machine(status, node->id, name);
+    const struct admin_dead_name dead = admin_names_dead(status, node->id);
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
     const char *with = replacement_of(status);
     if (!admin_members_allow_repair(status, node->id))
@@ -463,7 +460,7 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
                          "%s, or run `torc-admin %s %s --dead`",
                          node->id, node->address, node->reason,
                          admin_advice_start(node->address).text,
-                         is_machine ? "shrink" : "node remove", name);
+                         dead.is_machine ? "shrink" : "node remove", dead.text);
     else if (with == any_machine && admin_advice_dev_process(node->address) != 0)
         admin_health_add(
             health, silent,
@@ -482,7 +479,7 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
             node->id, node->address, node->reason, admin_advice_start(node->address).text,
             with == any_machine ? "set up a new machine (docs/run/growing.md#adding-machines) and "
                                 : "",
-            name, with, silence_text(status, node->id).text);
+            dead.text, with, silence_text(status, node->id).text);
 }
 
 static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,

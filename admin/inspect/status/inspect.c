@@ -6,10 +6,10 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/client/map.h"
 #include "admin/client/read.h"
 #include "admin/client/status.h"
 #include "admin/client/target.h"
+#include "admin/client/view.h"
 #include "lib/base/hlc.h"
 #include "lib/base/log.h"
 #include "lib/base/type.h"
@@ -31,7 +31,7 @@ struct key_facts {
 };
 
 /* Asks the leader for type, size, version and expiry. Returns NULL, or why that failed. */
-static const char *value_ask(const struct admin_target *target, const char *address,
+static const char *value_ask(const struct admin_view *view, const char *address,
                              struct key_facts *facts)
 {
     struct wire_op op = {.type = WIRE_OP_STAT, .key = facts->key};
@@ -40,7 +40,7 @@ static const char *value_ask(const struct admin_target *target, const char *addr
     struct wire_answer answer;
     struct wire_result result;
     size_t cursor = 0;
-    struct admin_caller *caller = admin_caller_new(&target->cluster);
+    struct admin_caller *caller = admin_caller_new(&view->target.cluster);
     const char *problem = admin_read_ask(caller, &reading, &answer);
     if (problem == NULL && !wire_result_next(&answer, &cursor, &result))
         problem = "the leader refused the question";
@@ -56,22 +56,18 @@ static const char *value_ask(const struct admin_target *target, const char *addr
     return problem;
 }
 
-static void facts_gather(const struct admin_target *target, const struct cluster_map *map,
-                         struct key_facts *facts)
+static void facts_gather(const struct admin_view *view, struct key_facts *facts)
 {
-    static struct admin_status status;
-    facts->token = ring_token(facts->key, map->vnode_bits);
-    facts->vnode = ring_vnode(facts->token, map->vnode_bits);
-    facts->group = map->owners[facts->vnode];
-    facts->epoch = map->epochs[facts->vnode];
-    facts->replicas = admin_map_group(map, facts->group);
-    admin_status_gather(target, &status);
-    facts->leader = admin_status_shard(&status, facts->group).leader_node;
-    const struct cluster_map_node *node = admin_map_node(map, facts->leader);
-    facts->problem = facts->leader == 0 ? "no replica leads the shard"
-                     : node == NULL     ? "the leader is not in the map"
-                                        : value_ask(target, node->address, facts);
-    admin_status_free(&status);
+    facts->token = ring_token(facts->key, view->map.vnode_bits);
+    facts->vnode = ring_vnode(facts->token, view->map.vnode_bits);
+    facts->group = view->map.owners[facts->vnode];
+    facts->epoch = view->map.epochs[facts->vnode];
+    const struct admin_shard shard = admin_status_shard(&view->status, facts->group);
+    facts->replicas = shard.group;
+    facts->leader = shard.leader_node;
+    facts->problem = shard.leader == NULL           ? "no replica leads the shard"
+                     : shard.leader_address == NULL ? "the leader is not in the map"
+                                                    : value_ask(view, shard.leader_address, facts);
 }
 
 static void facts_print(const struct key_facts *facts)
@@ -153,21 +149,18 @@ int admin_key_main(int argc, char **argv)
     int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);
     if (code >= 0)
         return code;
-    static struct admin_target target;
-    struct cluster_map *map;
+    static struct admin_view view;
     struct key_facts facts = {.key = base_bytes_text(argv[1])};
     if (facts.key.size == 0 || facts.key.size > 4096)
         return admin_refuse("the key has %zu bytes; it must have 1 to 4096", facts.key.size);
-    code = admin_target_find(&line.where, &target);
-    if (code == 0)
-        code = admin_target_map(&target, &map);
+    code = admin_view_open_to_read(&view, &line.where);
     if (code != 0)
         return code;
-    facts_gather(&target, map, &facts);
+    facts_gather(&view, &facts);
     if (line.json)
         code = facts_print_json(&facts);
     else
         facts_print(&facts);
-    admin_map_free(map);
+    admin_view_close(&view);
     return facts.problem == NULL ? code : 1;
 }

@@ -45,8 +45,8 @@ static void set_texts(struct admin_order_progress *progress, const char *step, c
 /* The leader's text calls the node dead, also if it has only just joined, and names no machine. */
 static void advise_on_node(const struct admin_status *status, struct admin_order_progress *progress)
 {
-    char name[CLUSTER_HOST_SIZE], *text = progress->text;
-    admin_names_dead_machine(status, progress->subject, name);
+    char *text = progress->text;
+    const struct admin_dead_name dead = admin_names_dead(status, progress->subject);
     admin_store(text, ORDER_TEXT_SIZE, "waiting for node %u", progress->subject);
     if (progress->is_blocked && admin_status_report(status, progress->subject) != NULL)
         admin_append(text, ORDER_TEXT_SIZE,
@@ -56,7 +56,7 @@ static void advise_on_node(const struct admin_status *status, struct admin_order
         admin_append(text, ORDER_TEXT_SIZE,
                      ", which does not answer. Start it; if it is gone for good, run `torc-admin "
                      "replace %s --with MACHINE` or `torc-admin shrink %s --dead`",
-                     name, name);
+                     dead.text, dead.text);
 }
 
 static bool is_copying(const struct admin_order_progress *progress)

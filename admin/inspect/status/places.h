@@ -10,7 +10,6 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/map.h"
 
 /* Returns an object with the fields `hosts`, `zones`, `preferred_zone` and `crowded_groups` of `status --json`,

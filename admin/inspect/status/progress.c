@@ -2,7 +2,6 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/text.h"
-#include "ring/cluster/map.h"
 
 enum { CELLS = 20 };
 

@@ -8,7 +8,7 @@
 #include "admin/client/status.h"
 #include "admin/inspect/status/problems.h"
 #include "lib/base/counters.h"
-#include "lib/wire/torc.pb-c.h"
+#include "admin/client/reports.h"
 
 /* clang-format off */
 #define ADMIN_REBUILDS_COUNTERS(X)                                                                 \

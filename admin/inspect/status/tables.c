@@ -6,7 +6,6 @@
 #include "admin/cli/text.h"
 #include "admin/client/map.h"
 #include "lib/base/assert.h"
-#include "lib/net/address.h"
 #include "ring/cluster/map.h"
 
 enum { ADDRESS_WIDTH_MIN = 24, ZONE_WIDTH_MAX = 20, MACHINE_WIDTH_MIN = 12 };

@@ -3,7 +3,6 @@
 #include "admin/cli/json.h"
 #include "admin/cli/text.h"
 #include "admin/cli/table.h"
-#include "lib/base/bytes.h"
 
 enum { ITEMS_SHOWN_MAX = 8 };
 

@@ -73,30 +73,23 @@ static void status_renew(struct verify *run)
 static const char *keys_ask(struct verify *run, uint32_t shard, uint64_t from, uint64_t wanted,
                             struct wire_result *ret_result)
 {
-    struct wire_op scan = {
-        .type = WIRE_OP_SCAN, .flags = WIRE_OP_ALL_DATABASES, .a = from, .b = wanted};
-    struct admin_reading reading = {.group = shard, .ops = &scan, .op_count = 1};
     const char *problem;
     do {
-        struct wire_answer answer;
         uint64_t began_ms = admin_now_ms();
-        size_t cursor = 0;
         /* A shard that was removed meanwhile has no leader any more. It had handed over all its keys. */
         if (run->status->map->version > run->map_version &&
             admin_map_group(run->status->map, shard) == NULL) {
             *ret_result = (struct wire_result){.kind = WIRE_RESULT_KEYS};
             return NULL;
         }
-        reading.address = admin_status_shard(run->status, shard).leader_address;
-        problem = reading.address == NULL ? "it has no leader"
-                                          : admin_read_ask(run->caller, &reading, &answer);
-        if (problem == NULL && wire_result_next(&answer, &cursor, ret_result) &&
-            ret_result->kind == WIRE_RESULT_KEYS)
+        const char *address = admin_status_shard(run->status, shard).leader_address;
+        problem = admin_read_keys(run->caller, address, shard, from, wanted, ret_result);
+        if (problem == NULL)
             return NULL;
         status_renew(run);
         run->waited_ms += admin_now_ms() - began_ms;
     } while (run->waited_ms < LEADER_MS);
-    return problem == NULL ? "the leader's answer cannot be read" : problem;
+    return problem;
 }
 
 static void key_take(struct verify *run, uint32_t shard, uint32_t vnode)

@@ -268,6 +268,13 @@ SAMPLES = {
             for statement in ("node->now_ms = 1;", "node->core.wall_ms += 1;", "core->peers[i + 1].count++;")
         ],
     ),
+    "protobuf": (
+        [{"admin/client/x.c": "Torc__Wire__Place place;", "shard/x.c": "Torc__Wire__Place place;"}],
+        [
+            {"admin/change/x.c": line}
+            for line in ("Torc__Wire__Place place;", "ProtobufCBinaryData data;", '#include "admin/client/messages.h"')
+        ],
+    ),
     "batch-states": (
         [
             {"router/transaction/phase.c": "batch->phase = phase;"},

@@ -44,10 +44,12 @@ struct admin_router *site_add_router(const char *address, const char *host,
                                      uint64_t certificate_expiry_s)
 {
     static struct admin_router_report reports[SITE_MAX];
+    static char addresses[SITE_MAX][TEXT_SIZE];
     const size_t at = table.count++;
     TORC_ASSERT(at < SITE_MAX);
     reports[at] = (struct admin_router_report)BLANK_ROUTER;
-    reports[at].listen = address;
+    ADMIN_STORE(addresses[at], "%s", address);
+    reports[at].listen = addresses[at];
     reports[at].host = host;
     reports[at].certificate_expiry_s = certificate_expiry_s;
     site.routers[at] =

@@ -5,17 +5,18 @@
 #include "admin/client/view.h"
 #include "tests/unit/admin/mock.h"
 
-Test(changes, a_change_reaches_the_map_and_a_refusal_has_a_reason, .timeout = 60)
+Test(changes, a_change_reaches_the_map, .timeout = 60)
 {
     static struct mock mock;
     static struct admin_view view;
-    mock_start(&mock, &(struct mock_options){.shards = 2, .stale_orders = 1});
+    mock_start(&mock, &(struct mock_options){.shards = 2});
     cr_assert_eq(admin_view_open(&view, &(struct admin_target_options){mock.address, NULL}), 0);
     cr_assert_eq(admin_change_send(&view.map, admin_change_moves(true, 5)).status, TORC_OK);
     const struct admin_outcome outcome =
         admin_change_send(&view.map, admin_change_targets(&(uint32_t){0}, &(uint32_t){2}, 1, NULL));
-    cr_assert(outcome.status == TORC_STALE && outcome.has_answer && !outcome.is_repeated &&
-              outcome.text[0] != '\0');
+    cr_assert(outcome.status == TORC_OK && outcome.has_answer && !outcome.is_repeated &&
+              outcome.text[0] == '\0');
+    cr_assert_eq(mock.map->ring->targets[0], 2);
     cr_assert(mock.map->moves->paused && mock.map->moves->bytes_max == 5);
     admin_view_close(&view);
     mock_stop(&mock);

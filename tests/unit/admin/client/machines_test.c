@@ -68,15 +68,14 @@ Test(machines, a_stray_address_is_no_machine_and_a_node_that_has_moved_counts_on
 /* `replace` would take running nodes out too, if the name stood for them. */
 Test(machines, advice_names_a_machine_only_if_that_means_no_other_node)
 {
-    char name[CLUSTER_HOST_SIZE];
     site_make(3, 2, 3);
     site_stop_node(3);
-    cr_assert(!admin_names_dead_machine(&site.status, 3, name) && strcmp(name, "3") == 0);
+    cr_assert(strcmp(admin_names_dead(&site.status, 3).text, "3") == 0);
     site_stop_node(6);
-    cr_assert(admin_names_dead_machine(&site.status, 3, name) && strcmp(name, "db3") == 0);
+    cr_assert(strcmp(admin_names_dead(&site.status, 3).text, "db3") == 0);
     ADMIN_STORE(site.nodes[0].address, "%s", "tcp://db3:7409");
-    cr_assert_not(admin_names_dead_machine(&site.status, 3, name));
+    cr_assert_not(admin_names_dead(&site.status, 3).is_machine);
     ADMIN_STORE(site.nodes[2].host, "2");
     ADMIN_STORE(site.nodes[5].host, "2");
-    cr_assert_not(admin_names_dead_machine(&site.status, 3, name));
+    cr_assert_not(admin_names_dead(&site.status, 3).is_machine);
 }

@@ -90,12 +90,10 @@ Test(print, an_unknown_time_promises_nothing)
 Test(print, a_forced_group_0_shows_who_has_access)
 {
     static struct admin_recover_plan plan;
-    Torc__Wire__AccessUser user = TORC__WIRE__ACCESS_USER__INIT, *users = &user;
-    Torc__Wire__AccessRecord access = TORC__WIRE__ACCESS_RECORD__INIT;
-    user.name = (ProtobufCBinaryData){2, (uint8_t *)"a\n"};
-    user.rules = (ProtobufCBinaryData){5, (uint8_t *)"#hash"};
-    access.n_users = 1;
-    access.users = &users;
+    struct access_user user = {0};
+    const struct access_record access = {.users = &user, .user_count = 1};
+    user.name = base_bytes_of((uint8_t *)"a\n", 2);
+    user.rules = base_bytes_of((uint8_t *)"#hash", 5);
     admin_recover_advice_print(&survey.map, &plan, &access, out);
     cr_assert(!says("user") && !says("node add"), "%s", text);
     plan.groups[0].fate = ADMIN_RECOVER_IS_FORCED;

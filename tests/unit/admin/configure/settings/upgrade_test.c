@@ -69,10 +69,10 @@ Test(upgrade, a_raised_cluster_stays_as_it_is, .init = set_up)
     cr_assert_str_eq(text, "");
 }
 
-/* A node that does not report its levels runs a version from before they existed. */
+/* A node that runs a version from before the levels has the lowest one. */
 Test(upgrade, an_older_node_is_named, .init = set_up)
 {
-    reports[1].level_min = reports[1].level_max = reports[1].level = 0;
+    reports[1].level_min = reports[1].level_max = reports[1].level = TORC_LEVEL_MIN;
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.from == LOW && plan.to == LOW && plan.held_up);
     cr_assert_not_null(strstr(text, "node 2 at tcp://127.0.0.1:7002 runs torc 0.1.0, which knows "

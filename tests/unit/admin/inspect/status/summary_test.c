@@ -60,11 +60,11 @@ TestSuite(summary, .fini = map_free);
 static void routers_make(uint32_t count)
 {
     static struct admin_router_report sent[ROUTERS_MAX];
+    static char listen[ROUTERS_MAX][32];
     for (uint32_t i = 0; i < count; i++) {
-        char listen[32];
         struct admin_router_report report = BLANK_ROUTER;
-        (void)snprintf(listen, sizeof(listen), "10.0.0.%u:7379", i + 1);
-        report.listen = listen;
+        (void)snprintf(listen[i], sizeof(listen[i]), "10.0.0.%u:7379", i + 1);
+        report.listen = listen[i];
         report.version = "0.17.0";
         report.clients = 20;
         report.commands_per_s = 1000;

@@ -9,6 +9,12 @@ cc_library(
     deps = ["//lib/base"],
 )
 
+cc_library(
+    name = "directory",
+    hdrs = ["directory.h"],
+    visibility = ["//admin:__subpackages__"],
+)
+
 # The command line, questions to the operator, messages and JSON.
 cc_library(
     name = "cli",
@@ -18,7 +24,10 @@ cc_library(
     ),
     hdrs = glob(
         ["*.h"],
-        exclude = ["text.h"],
+        exclude = [
+            "directory.h",
+            "text.h",
+        ],
     ),
     visibility = [
         "//admin:__subpackages__",
@@ -26,6 +35,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        ":directory",
         ":text",
         "//lib/base",
         "//lib/base:jansson",

@@ -106,14 +106,7 @@ bool admin_json_get_truth(const json_t *object, const char *name)
 
 json_t *admin_json_escaped(struct base_bytes bytes)
 {
-    char text[4 * ADMIN_ESCAPED_SIZE_MAX + 1] = "";
-    size_t size = 0;
-    for (size_t i = 0; i < bytes.size && i < ADMIN_ESCAPED_SIZE_MAX; i++) {
-        uint8_t byte = bytes.data[i];
-        bool plain = byte >= ' ' && byte <= '~' && byte != '\\' && byte != '"';
-        size += (size_t)snprintf(text + size, sizeof(text) - size, plain ? "%c" : "\\x%02x", byte);
-    }
-    return json_string(text);
+    return json_string(admin_escaped(bytes).text);
 }
 
 json_t *admin_json_error(int code)

@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/bytes.h"
 
 /* Prints the value, then releases it. `flags`: JSON_COMPACT or JSON_INDENT(2). */
@@ -76,9 +77,7 @@ json_int_t admin_json_get_number(const json_t *object, const char *name);
 const char *admin_json_get_text(const json_t *object, const char *name);
 bool admin_json_get_truth(const json_t *object, const char *name);
 
-enum { ADMIN_ESCAPED_SIZE_MAX = 128 };
-/* Returns a string of so many bytes at most. Keys may have any bytes, which neither JSON nor a terminal
- * takes, so it has \xNN for backslashes, double quotes and all bytes outside printable ASCII. */
+/* Returns the text of admin_escaped. */
 json_t *admin_json_escaped(struct base_bytes bytes);
 
 /* Returns the last error message, for a field "error", or null if `code` is 0. */

@@ -1,5 +1,6 @@
 #include "admin/cli/report.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -212,6 +213,19 @@ bool admin_fail_false(const char *format, ...)
     say(format, arguments);
     va_end(arguments);
     return false;
+}
+
+bool admin_cannot_be(const char *path, const char *verb)
+{
+    return admin_fail_false("%s cannot be %s: %s", path, verb, strerror(errno));
+}
+
+void admin_warn(const char *format, ...)
+{
+    struct admin_text text;
+    ADMIN_FORMAT(text.text, format);
+    fprintf(stderr, "%swarning: %s\n", base_log_journal_prefix(STDERR_FILENO, LOG_WARNING),
+            text.text);
 }
 
 int admin_level_require(uint32_t level, uint32_t needed, const char *purpose)

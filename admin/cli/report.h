@@ -52,6 +52,11 @@ int admin_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int admin_refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Prints the same and returns false, for a function that returns whether it has worked. */
 bool admin_fail_false(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Fails in that way with "PATH cannot be VERB" and the text of errno. */
+bool admin_cannot_be(const char *path, const char *verb);
+
+/* Prints "warning: TEXT" to standard error, with the priority of a warning if that is the journal. */
+void admin_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Returns 0 if the cluster's feature `level` is at least `needed`. Otherwise it fails as admin_fail does, and says that
  * the cluster needs that level for `purpose`. Call it before the command changes anything. */

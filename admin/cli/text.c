@@ -41,6 +41,22 @@ struct admin_text admin_path(const char *dir, const char *name)
                                                             : admin_text("");
 }
 
+struct admin_text admin_text_of(struct base_bytes bytes)
+{
+    return admin_text("%.*s", (int)bytes.size, (const char *)bytes.data);
+}
+
+struct admin_text admin_escaped(struct base_bytes bytes)
+{
+    struct admin_text text = {""};
+    for (size_t i = 0; i < bytes.size && i < ADMIN_ESCAPED_SIZE_MAX; i++) {
+        uint8_t byte = bytes.data[i];
+        bool plain = byte >= ' ' && byte <= '~' && byte != '\\' && byte != '"';
+        admin_text_add(&text, plain ? "%c" : "\\x%02x", byte);
+    }
+    return text;
+}
+
 struct admin_text admin_count(uint64_t count)
 {
     char buffer[BASE_UNITS_SIZE];

@@ -17,6 +17,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "lib/base/bytes.h"
+
 enum { ADMIN_TEXT_SIZE = 4096 }; /* Holds any path, too. */
 
 struct admin_text {
@@ -55,6 +57,13 @@ void admin_store_printable(char *field, size_t field_size, const char *text);
 
 /* Returns "DIR/NAME", or the empty text if that is too long: a path that was cut off might name another file. */
 struct admin_text admin_path(const char *dir, const char *name);
+
+/* Returns the bytes up to the first zero. */
+struct admin_text admin_text_of(struct base_bytes bytes);
+enum { ADMIN_ESCAPED_SIZE_MAX = 128 };
+/* Shows so many bytes at most. Keys may have any bytes, which neither JSON nor a terminal takes, so the text has \xNN
+ * for backslashes, double quotes and all bytes outside printable ASCII. */
+struct admin_text admin_escaped(struct base_bytes bytes);
 
 /* Returns 1234567 as "1,234,567". */
 struct admin_text admin_count(uint64_t count);

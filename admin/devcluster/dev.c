@@ -27,9 +27,7 @@ enum {
 
 static const char dir_default[] = ".torc";
 #define DIR_OPTION(dir)                                                                            \
-    {                                                                                              \
-        "--dir", ADMIN_OPTION_CLUSTER, "DIR", "the cluster's directory (.torc)", &(dir), 0, 0      \
-    }
+    ADMIN_CLUSTER_OPTION("--dir", "DIR", "the cluster's directory (.torc)", &(dir))
 
 /* Reads a command line whose only option is --dir, and loads that cluster's file. Returns -1 if the
  * command should run, otherwise the exit status. */
@@ -56,21 +54,18 @@ static const char *role_of(const struct admin_dev *dev, size_t index, const char
 
 static json_t *process_json(const struct admin_dev *dev, const struct admin_run *run, size_t index)
 {
-    struct admin_text dir;
     bool router = admin_dev_is_router(dev, index), alive = admin_run_alive(dev, run, index);
-    struct admin_text log = admin_dev_path(dev, index, ".log");
-    json_t *json =
-        ADMIN_JSON("role", role_of(dev, index, "shard"), "id", admin_dev_name(dev, index).text,
-                   "state", alive ? "running" : "down", "pid",
-                   alive ? json_integer(run->processes[index].pid) : json_null(), "log", log.text);
+    json_t *json = ADMIN_JSON("role", role_of(dev, index, "shard"), "id",
+                              admin_dev_name(dev, index).text, "state", alive ? "running" : "down",
+                              "pid", alive ? json_integer(run->processes[index].pid) : json_null(),
+                              "log", admin_dev_path(dev, index, ".log").text);
     if (router) {
         ADMIN_JSON_SET(json, "resp", json_sprintf("127.0.0.1:%u", dev->port), "dir", dev->dir);
     } else if (admin_dev_is_recorder(dev, index)) {
-        dir = admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE);
-        ADMIN_JSON_SET(json, "dir", dir.text);
+        ADMIN_JSON_SET(json, "dir", admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE).text);
     } else {
-        dir = admin_dev_path(dev, index, "");
-        ADMIN_JSON_SET(json, "addr", admin_dev_address(dev, index).text, "dir", dir.text);
+        ADMIN_JSON_SET(json, "addr", admin_dev_address(dev, index).text, "dir",
+                       admin_dev_path(dev, index, "").text);
     }
     ADMIN_JSON_SET(json, "zone", admin_json_label(admin_dev_zone(dev, index).text));
     uint16_t http = run->http_ports[index];
@@ -133,9 +128,7 @@ int admin_dev_ps_main(int argc, char **argv)
     json_t *list = json_array();
     for (size_t i = 0; i < admin_dev_process_count(&dev); i++)
         json_array_append_new(list, process_json(&dev, &run, i));
-    json_dumpf(list, stdout, JSON_INDENT(2));
-    printf("\n");
-    json_decref(list);
+    admin_json_write(list, JSON_INDENT(2), stdout);
     return 0;
 }
 

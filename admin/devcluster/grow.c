@@ -10,6 +10,7 @@
 
 #include "admin/change/grow/commands.h"
 #include "admin/change/rebalance/pace.h"
+#include "admin/cli/directory.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -196,7 +197,7 @@ int admin_dev_grow_main(int argc, char **argv)
     if (lock_fd < 0)
         return admin_fail("%s: %s", job.dev.dir, strerror(errno));
     code =
-        flock(lock_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK
+        !admin_lock(lock_fd)
             ? admin_fail("another `dev grow` runs in %s; wait until it has finished", job.dev.dir)
             : grow(&job);
     close(lock_fd);

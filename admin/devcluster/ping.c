@@ -6,22 +6,30 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "admin/cli/text.h"
+#include "lib/base/slice.h"
 #include "lib/base/status.h"
 
-/* A standby answers LOADING, and so does a cluster whose restore has not ended. A router that is still starting may
- * answer LOADING too, but with another text. */
+/* Reads the first line of the reply. False: none has come. */
+static bool ask(int fd, const char *command, struct admin_text *ret_reply)
+{
+    *ret_reply = (struct admin_text){""};
+    bool good = send(fd, command, strlen(command), MSG_NOSIGNAL) == (ssize_t)strlen(command);
+    for (char *at = ret_reply->text; good && strchr(ret_reply->text, '\n') == NULL; at++)
+        good = at < ret_reply->text + ADMIN_TEXT_SIZE - 1 && recv(fd, at, 1, 0) == 1;
+    return good;
+}
+
+/* A standby answers PING with LOADING, and so does a cluster whose restore has not ended. Both still tell the time.
+ * A router that is still starting answers LOADING to that command too. */
 static bool answers(int fd)
 {
-    static const char ping[] = "PING\r\n", standby[] = "-LOADING this cluster is a standby";
-    char reply[256] = "";
-    if (send(fd, ping, strlen(ping), MSG_NOSIGNAL) != (ssize_t)strlen(ping))
+    struct admin_text reply;
+    if (!ask(fd, "PING\r\n", &reply))
         return false;
-    for (size_t size = 0; size < sizeof(reply) - 1 && strchr(reply, '\n') == NULL; size++) {
-        if (recv(fd, reply + size, 1, 0) != 1)
-            return false;
-    }
-    return strcmp(reply, "+PONG\r\n") == 0 || strncmp(reply, standby, strlen(standby)) == 0 ||
-           strstr(reply, torc_status_text(TORC_LOADING)) != NULL;
+    if (!base_starts_with(reply.text, "-LOADING "))
+        return strcmp(reply.text, "+PONG\r\n") == 0;
+    return ask(fd, "TIME\r\n", &reply) && !base_starts_with(reply.text, "-LOADING ");
 }
 
 bool admin_ping(uint16_t port, unsigned timeout_ms)

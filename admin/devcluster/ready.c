@@ -21,6 +21,7 @@
 #include "admin/devcluster/secure.h"
 #include "admin/devcluster/start.h"
 #include "admin/devcluster/supervisor.h"
+#include "lib/base/slice.h"
 #include "ring/cluster/map.h"
 
 enum {
@@ -122,7 +123,9 @@ int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms)
     char reason[512];
     struct start start = {.dev = dev};
     spec_make(dev, &spec);
-    if (admin_init_send(&spec, deadline_ms, should_give_up, &start, reason, sizeof(reason)) != 0) {
+    const struct admin_sending sending = {
+        .deadline_ms = deadline_ms, .stop = should_give_up, .context = &start};
+    if (admin_init_send(&spec, &sending, reason, sizeof(reason)) != 0) {
         admin_fail("the initial configuration was not accepted: %s", reason);
         return report_failed_process(&start);
     }
@@ -153,13 +156,15 @@ static bool has_foreign_node(const struct admin_dev *dev, const struct admin_sta
     return false;
 }
 
-static void target_make(const struct admin_dev *dev, struct admin_target *ret_target)
+/* The result is in static memory. */
+static struct admin_target *target_of(const struct admin_dev *dev)
 {
-    memset(ret_target, 0, sizeof(*ret_target));
-    TORC_ASSERT(admin_id_read(dev->cluster, strlen(dev->cluster), &ret_target->cluster));
+    static struct admin_target target;
+    memset(&target, 0, sizeof(target));
+    TORC_ASSERT(admin_id_read(dev->cluster, strlen(dev->cluster), &target.cluster));
     for (uint32_t i = 0; i < dev->node_count; i++)
-        ADMIN_STORE(ret_target->addresses[ret_target->count++], "%s",
-                    admin_dev_address(dev, i).text);
+        ADMIN_STORE(target.addresses[target.count++], "%s", admin_dev_address(dev, i).text);
+    return &target;
 }
 
 static bool router_answers(const struct admin_dev *dev)
@@ -172,13 +177,12 @@ static bool was_killed(pid_t pid)
 {
     static const char field[] = "ShdPnd:";
     char line[256];
-    struct admin_text path = admin_text("/proc/%d/status", (int)pid);
-    FILE *in = fopen(path.text, "re");
+    FILE *in = fopen(admin_text("/proc/%d/status", (int)pid).text, "re");
     if (in == NULL)
         return true;
     uint64_t pending = 0;
     while (fgets(line, sizeof(line), in) != NULL) {
-        if (strncmp(line, field, strlen(field)) == 0)
+        if (base_starts_with(line, field))
             pending = strtoull(line + strlen(field), NULL, 16);
     }
     fclose(in);
@@ -261,13 +265,11 @@ static int old_level_leave(const struct admin_status *status, bool keeps_level,
 
 int admin_dev_wait_all(const struct admin_dev *dev, bool keeps_level, uint64_t deadline_ms)
 {
-    static struct admin_target target;
     static struct admin_status status;
-    target_make(dev, &target);
     struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     for (bool has_router = !dev->secure;;) {
         /* Shards may have been added or removed since the cluster was made, so the map counts. */
-        admin_status_discover(&target, &status);
+        admin_status_discover(target_of(dev), &status);
         bool failed = any_ended(dev, status.map, has_router) || has_foreign_node(dev, &status);
         uint32_t shards = status.map == NULL ? dev->shard_count : admin_status_group_max(&status);
         struct admin_text flaw = admin_status_flaw(&status, shards);
@@ -296,11 +298,9 @@ int admin_dev_wait_all(const struct admin_dev *dev, bool keeps_level, uint64_t d
 
 void admin_dev_raise_level(const struct admin_dev *dev, uint64_t deadline_ms)
 {
-    static struct admin_target target;
     static struct admin_status status;
     char text[FLAW_SIZE];
-    target_make(dev, &target);
-    admin_status_discover(&target, &status);
+    admin_status_discover(target_of(dev), &status);
     if (status.map != NULL)
         (void)level_raise(&status, deadline_ms, text);
     admin_status_free(&status);
@@ -308,10 +308,8 @@ void admin_dev_raise_level(const struct admin_dev *dev, uint64_t deadline_ms)
 
 bool admin_dev_has_history(const struct admin_dev *dev)
 {
-    static struct admin_target target;
     static struct admin_status status;
-    target_make(dev, &target);
-    admin_status_discover(&target, &status);
+    admin_status_discover(target_of(dev), &status);
     bool is_on = admin_map_has_history(status.map);
     admin_status_free(&status);
     return is_on;
@@ -320,13 +318,11 @@ bool admin_dev_has_history(const struct admin_dev *dev)
 /* The first point of a large cluster takes as long as a backup, so a recorder without one has not failed. */
 static int recorder_wait(const struct admin_dev *dev, size_t index, uint64_t deadline_ms)
 {
-    static struct admin_target target;
     static struct admin_status status;
     const uint64_t began_ms = admin_unix_ms();
-    target_make(dev, &target);
     struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     while (!process_ended(dev, index)) {
-        admin_status_gather(&target, &status);
+        admin_status_gather(target_of(dev), &status);
         bool has_point = admin_history_point_ms(&status) >= began_ms;
         admin_status_free(&status);
         if (has_point)
@@ -342,14 +338,13 @@ static int recorder_wait(const struct admin_dev *dev, size_t index, uint64_t dea
 
 int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t deadline_ms)
 {
-    static struct admin_target target;
     static struct admin_status status;
     if (admin_dev_is_recorder(dev, index))
         return recorder_wait(dev, index, deadline_ms);
-    target_make(dev, &target);
+    struct admin_target *target = target_of(dev);
     if (!admin_dev_is_router(dev, index)) {
-        memmove(target.addresses[0], target.addresses[index], sizeof(target.addresses[0]));
-        target.count = 1;
+        memmove(target->addresses[0], target->addresses[index], sizeof(target->addresses[0]));
+        target->count = 1;
     }
     struct admin_wait wait = admin_wait_until(deadline_ms, PAUSE_MS);
     for (;;) {
@@ -359,7 +354,7 @@ int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t d
         if (admin_dev_is_router(dev, index)) {
             answers = router_answers(dev);
         } else {
-            admin_status_gather(&target, &status);
+            admin_status_gather(target, &status);
             answers = status.nodes[0].reply != NULL;
             admin_status_free(&status);
         }

@@ -34,8 +34,7 @@ static int find_process(struct replacement *job, const char *text)
     job->index = admin_dev_find(&job->dev, text);
     for (uint32_t i = 0; i < job->dev.node_count; i++) {
         uint32_t id = admin_dev_node_id(&job->dev, i);
-        struct admin_text number = admin_text("%u", id);
-        job->index = strcmp(number.text, text) == 0 ? i : job->index;
+        job->index = strcmp(admin_text("%u", id).text, text) == 0 ? i : job->index;
         job->new_id = id >= job->new_id ? id + 1 : job->new_id;
     }
     if (job->index >= job->dev.node_count)
@@ -147,11 +146,8 @@ static int ask(struct replacement *job)
     return !admin_agree("Replace the node?");
 }
 
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
+static int remove_entry(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)type;
-    (void)place;
     return remove(path);
 }
 

@@ -34,10 +34,8 @@ int admin_run_store(const struct admin_dev *dev, const struct admin_run *run)
 
 void admin_run_load(const struct admin_dev *dev, struct admin_run *ret_run)
 {
-    json_error_t error;
     memset(ret_run, 0, sizeof(*ret_run));
-    struct admin_text path = admin_dev_file_path(dev, "run.json");
-    json_t *json = json_load_file(path.text, 0, &error);
+    json_t *json = json_load_file(admin_dev_file_path(dev, "run.json").text, 0, NULL);
     if (json == NULL)
         return;
     ret_run->supervisor = process_unpack(json_object_get(json, "supervisor"));
@@ -51,10 +49,8 @@ void admin_run_load(const struct admin_dev *dev, struct admin_run *ret_run)
 
 bool admin_run_alive(const struct admin_dev *dev, const struct admin_run *run, size_t index)
 {
-    struct admin_text mark;
-    if (admin_dev_is_recorder(dev, index))
-        mark = admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE);
-    else
-        mark = admin_dev_path(dev, index, ".yaml");
+    const struct admin_text mark = admin_dev_is_recorder(dev, index)
+                                       ? admin_dev_file_path(dev, ADMIN_DEV_ARCHIVE)
+                                       : admin_dev_path(dev, index, ".yaml");
     return admin_process_runs(run->processes[index], mark.text);
 }

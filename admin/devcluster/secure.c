@@ -18,8 +18,6 @@
 #include "router/tls/issue.h"
 #include "router/tls/probe.h"
 
-enum { AUTHORITY_DAYS = 3650, CERTIFICATE_DAYS = 365 };
-
 /* ---- Files ---- */
 
 static int make_keys(const struct admin_dev *dev)
@@ -39,22 +37,19 @@ static int make_keys(const struct admin_dev *dev)
 static int make_certificates(const struct admin_dev *dev)
 {
     static const char *const hosts[] = {"localhost", "127.0.0.1", "::1", NULL};
-    struct admin_text key;
-    struct admin_text cert;
-    struct admin_text ca_key;
-    struct admin_text ca_cert;
     char text[TLS_TEXT_SIZE];
+    const struct admin_text ca_cert = admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT);
+    const struct admin_text ca_key = admin_dev_file_path(dev, ADMIN_SECURE_CA_KEY);
+    const struct admin_text cert = admin_dev_file_path(dev, ADMIN_SECURE_TLS_CERT);
+    const struct admin_text key = admin_dev_file_path(dev, ADMIN_SECURE_TLS_KEY);
     const struct tls_issue_files authority = {ca_cert.text, ca_key.text},
                                  router = {cert.text, key.text};
-    ca_cert = admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT);
-    ca_key = admin_dev_file_path(dev, ADMIN_SECURE_CA_KEY);
-    cert = admin_dev_file_path(dev, ADMIN_SECURE_TLS_CERT);
-    key = admin_dev_file_path(dev, ADMIN_SECURE_TLS_KEY);
     if ((access(ca_cert.text, F_OK) != 0 || access(ca_key.text, F_OK) != 0) &&
-        tls_issue_authority(&authority, admin_text("torc dev %s", dev->cluster).text,
-                            AUTHORITY_DAYS, text) != TORC_OK)
+        tls_issue_authority(&authority, admin_text("torc dev %s", dev->cluster).text, ADMIN_CA_DAYS,
+                            text) != TORC_OK)
         return admin_fail("%s", text);
-    enum torc_status status = tls_issue_server(&router, &authority, hosts, CERTIFICATE_DAYS, text);
+    enum torc_status status =
+        tls_issue_server(&router, &authority, hosts, ADMIN_CERTIFICATE_DAYS, text);
     if (status == TORC_INVALID)
         return admin_fail("%s; delete %s, and the next start makes a new CA", text, ca_cert.text);
     return status == TORC_OK ? 0 : admin_fail("%s", text);
@@ -63,8 +58,7 @@ static int make_certificates(const struct admin_dev *dev)
 int admin_secure_make_files(const struct admin_dev *dev)
 {
     TORC_ASSERT(dev->secure);
-    struct admin_text password = admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD);
-    int code = admin_password_check(password.text);
+    int code = admin_password_check(admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD).text);
     if (code == 0)
         code = make_keys(dev);
     return code == 0 ? make_certificates(dev) : code;
@@ -190,8 +184,7 @@ bool admin_secure_ping(const struct admin_dev *dev, unsigned timeout_ms)
 
 void admin_secure_print_client(const struct admin_dev *dev, FILE *out)
 {
-    struct admin_text password = admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD);
-    admin_admission_print_client(password.text, admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT).text,
-                                 out);
+    admin_admission_print_client(admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD).text,
+                                 admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT).text, out);
     (void)fprintf(out, " -p %u", dev->port);
 }

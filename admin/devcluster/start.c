@@ -60,10 +60,9 @@ static int program_run(char *const *argv, char output[PROGRAM_OUTPUT_SIZE_MAX])
 static int settings_check(const struct admin_dev *dev, const char *binary, size_t index,
                           const struct admin_texts *sets, char output[PROGRAM_OUTPUT_SIZE_MAX])
 {
-    struct admin_text config;
+    const struct admin_text config = admin_dev_path(dev, index, ".yaml");
     const char *argv[3 + 2 * ADMIN_TEXTS_MAX + 2] = {binary, "--config", config.text};
     size_t count = 3;
-    config = admin_dev_path(dev, index, ".yaml");
     for (size_t i = 0; i < sets->count; i++) {
         argv[count++] = "--set";
         argv[count++] = sets->items[i];
@@ -271,9 +270,8 @@ static void quoted_write(FILE *out, const char *name, const char *text)
 static void seeds_write(const struct admin_dev *dev, FILE *out)
 {
     fputs("seeds:\n", out);
-    for (uint32_t i = 0; i < dev->node_count; i++) {
+    for (uint32_t i = 0; i < dev->node_count; i++)
         fprintf(out, "  - '%s'\n", admin_dev_address(dev, i).text);
-    }
 }
 
 static void path_write(const struct admin_dev *dev, FILE *out, const char *name, const char *file)

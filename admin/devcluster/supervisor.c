@@ -110,10 +110,7 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
 {
     char stamp[16], text[ADMIN_SAID_SIZE];
     struct tm local;
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    localtime_r(&now.tv_sec, &local);
-    strftime(stamp, sizeof(stamp), "%H:%M:%S", &local);
+    strftime(stamp, sizeof(stamp), "%H:%M:%S", localtime_r(&(time_t){time(NULL)}, &local));
     ADMIN_FORMAT(text, format);
     admin_print(stderr, "%s %s\n", stamp, text);
 }
@@ -133,25 +130,25 @@ static struct admin_process server_start(struct supervisor *supervisor, size_t i
     const struct admin_supervisor_plan *plan = supervisor->plan;
     bool router = admin_dev_is_router(supervisor->dev, index);
     const struct admin_texts *sets = router ? &plan->router_sets : &plan->shard_sets;
-    char *argv[6 + 2 * ADMIN_TEXTS_MAX];
+    const char *argv[6 + 2 * ADMIN_TEXTS_MAX];
     size_t argc = 0;
     struct admin_text config = admin_dev_path(supervisor->dev, index, ".yaml");
-    argv[argc++] = (char *)(uintptr_t)(router ? plan->router_binary : plan->shard_binary);
-    argv[argc++] = (char *)(uintptr_t) "--config";
+    argv[argc++] = (router ? plan->router_binary : plan->shard_binary);
+    argv[argc++] = "--config";
     argv[argc++] = config.text;
     for (size_t i = 0; i < sets->count; i++) {
-        argv[argc++] = (char *)(uintptr_t) "--set";
-        argv[argc++] = (char *)(uintptr_t)sets->items[i];
+        argv[argc++] = "--set";
+        argv[argc++] = sets->items[i];
     }
     uint16_t port = supervisor->http_ports[index];
     struct admin_text http = admin_text("http.listen=127.0.0.1:%u", port);
     if (port != 0) {
-        argv[argc++] = (char *)(uintptr_t) "--set";
+        argv[argc++] = "--set";
         argv[argc++] = http.text;
     }
     argv[argc] = NULL;
     supervisor->run.http_ports[index] = port;
-    return admin_process_start(argv, log, ret_error, error_size);
+    return admin_process_start((char *const *)(uintptr_t)argv, log, ret_error, error_size);
 }
 
 /* Starts process `index`. Returns false and writes the reason if that fails. */

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/json.h"
 #include "lib/access/codec.h"
 #include "admin/cli/progress.h"
@@ -103,12 +104,6 @@ static void count_record(struct admin_manifest *manifest, const struct admin_rec
 
 /* ---- Writing ---- */
 
-static bool fail_write(const struct admin_archive *archive)
-{
-    admin_fail("%s cannot be written: %s", archive->dir, strerror(errno));
-    return false;
-}
-
 static bool is_unused(const char *dir)
 {
     DIR *listing = opendir(dir);
@@ -143,17 +138,16 @@ bool admin_archive_create(struct admin_archive *archive, const char *dir)
     if (mkdir(dir, 0700) == 0 || errno == EEXIST)
         archive->dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (archive->dir_fd < 0)
-        return fail_write(archive);
-    bool is_taken = flock(archive->dir_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+        return admin_cannot_be(archive->dir, "written");
+    bool is_taken = !admin_lock(archive->dir_fd);
     if (is_taken || !is_unused(dir)) {
-        admin_fail("%s %s; give each backup a new directory", dir,
-                   is_taken ? "is being written by another backup" : "is not empty");
-        return false;
+        return admin_fail_false("%s %s; give each backup a new directory", dir,
+                                is_taken ? "is being written by another backup" : "is not empty");
     }
     unlinkat(archive->dir_fd, USERS, 0);
     int fd = openat(archive->dir_fd, KEYS, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     archive->file = fd < 0 ? NULL : fdopen(fd, "w");
-    return archive->file != NULL || fail_write(archive);
+    return archive->file != NULL || admin_cannot_be(archive->dir, "written");
 }
 
 static bool is_upload(const struct admin_archive *archive)
@@ -176,7 +170,7 @@ static bool write_users(const struct admin_archive *archive, struct base_bytes b
     FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
     bool good = (file != NULL && fwrite(bytes.data, bytes.size, 1, file) == 1 &&
                  fflush(file) == 0 && fsync(fd) == 0) ||
-                fail_write(archive);
+                admin_cannot_be(archive->dir, "written");
     if (file != NULL)
         fclose(file);
     return good;
@@ -213,7 +207,8 @@ static bool write_block(struct admin_archive *archive)
     archive->block.size = BLOCK_HEAD_SIZE;
     if (is_upload(archive))
         return admin_upload_keys(&archive->upload, base_bytes_of(archive->block.data, size));
-    return fwrite(archive->block.data, size, 1, archive->file) == 1 || fail_write(archive);
+    return fwrite(archive->block.data, size, 1, archive->file) == 1 ||
+           admin_cannot_be(archive->dir, "written");
 }
 
 bool admin_archive_add(struct admin_archive *archive, const struct admin_record *record)
@@ -234,13 +229,14 @@ bool admin_archive_add(struct admin_archive *archive, const struct admin_record 
 
 static bool write_manifest(const struct admin_archive *archive, struct base_bytes text)
 {
-    char path[PATH_MAX];
+    const struct admin_text path = admin_path(archive->dir, MANIFEST);
     errno = ENAMETOOLONG;
-    if (snprintf(path, sizeof(path), "%s/" MANIFEST, archive->dir) >= PATH_MAX)
-        return fail_write(archive);
-    const struct base_whole_file file = {.path = path, .mode = 0600, .draft_ending = DRAFT_ENDING};
-    bool good =
-        base_whole_file_write(&file, &text, 1) == BASE_WHOLE_FILE_WRITTEN || fail_write(archive);
+    if (path.text[0] == '\0')
+        return admin_cannot_be(archive->dir, "written");
+    const struct base_whole_file file = {
+        .path = path.text, .mode = 0600, .draft_ending = DRAFT_ENDING};
+    bool good = base_whole_file_write(&file, &text, 1) == BASE_WHOLE_FILE_WRITTEN ||
+                admin_cannot_be(archive->dir, "written");
     int parent_fd = openat(archive->dir_fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (parent_fd >= 0) {
         (void)fsync(parent_fd); /* Above a mount point this may fail, and is not needed. */
@@ -270,7 +266,7 @@ static bool sync_keys(struct admin_archive *archive)
     if (is_upload(archive))
         return admin_upload_flush(&archive->upload);
     if (fflush(archive->file) != 0 || fsync(fileno(archive->file)) != 0)
-        return fail_write(archive);
+        return admin_cannot_be(archive->dir, "written");
     (void)posix_fadvise(fileno(archive->file), 0, 0, POSIX_FADV_DONTNEED);
     return true;
 }
@@ -337,9 +333,7 @@ bool admin_archive_delete(const char *dir)
     bool good = fd >= 0;
     for (size_t i = 0; good && i < FILE_COUNT; i++)
         good = unlinkat(fd, file_names[i], 0) == 0 || errno == ENOENT;
-    good = good && rmdir(dir) == 0;
-    if (!good)
-        admin_fail("%s cannot be deleted: %s", dir, strerror(errno));
+    good = (good && rmdir(dir) == 0) || admin_cannot_be(dir, "deleted");
     if (fd >= 0)
         close(fd);
     return good;
@@ -362,10 +356,8 @@ static bool has_manifest_object(const char *location)
 
 bool admin_archive_exists(const char *dir)
 {
-    char path[PATH_MAX];
-    if (admin_objects_is_remote(dir))
-        return has_manifest_object(dir);
-    return snprintf(path, sizeof(path), "%s/" MANIFEST, dir) < PATH_MAX && access(path, F_OK) == 0;
+    return admin_objects_is_remote(dir) ? has_manifest_object(dir)
+                                        : access(admin_path(dir, MANIFEST).text, F_OK) == 0;
 }
 
 /* False: the bucket has failed, which is printed. Otherwise `error` says why there is no JSON, if so. */
@@ -388,8 +380,8 @@ static bool load_manifest(const char *dir, json_error_t *error, json_t **ret_jso
     if (status == ADMIN_OBJECTS_FAILED)
         admin_fail("%s", objects->failure);
     else if (bytes.size == 0)
-        snprintf(error->text, sizeof(error->text),
-                 status == ADMIN_OBJECTS_OK ? "the backup is being deleted" : "it is missing");
+        ADMIN_STORE(error->text,
+                    status == ADMIN_OBJECTS_OK ? "the backup is being deleted" : "it is missing");
     admin_objects_close(objects);
     base_builder_fini(&bytes);
     return status != ADMIN_OBJECTS_FAILED;
@@ -433,12 +425,10 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
             .long_strings = (uint64_t)long_strings,
             .users = (uint64_t)users,
             .users_checksum = users == 0 ? 0 : strtoull(users_checksum, NULL, 16)};
-        snprintf(ret_manifest->cluster, sizeof(ret_manifest->cluster), "%.*s",
-                 (int)strspn(cluster, "0123456789abcdef"), cluster);
-        snprintf(ret_manifest->taken, sizeof(ret_manifest->taken), "%.*s",
-                 (int)strspn(taken, "0123456789-:TZ"), taken);
-        snprintf(ret_manifest->folder, sizeof(ret_manifest->folder), "%.*s",
-                 (int)strspn(folder, "0123456789abcdef"), folder);
+        ADMIN_STORE(ret_manifest->cluster, "%.*s", (int)strspn(cluster, "0123456789abcdef"),
+                    cluster);
+        ADMIN_STORE(ret_manifest->taken, "%.*s", (int)strspn(taken, "0123456789-:TZ"), taken);
+        ADMIN_STORE(ret_manifest->folder, "%.*s", (int)strspn(folder, "0123456789abcdef"), folder);
         good = admin_archive_settings_read(json, &ret_manifest->settings);
         if (!good)
             admin_fail("the settings in %s/" MANIFEST
@@ -453,10 +443,8 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
 static bool read_users(const char *path, struct base_builder *bytes)
 {
     FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        admin_fail("%s cannot be read: %s", path, strerror(errno));
-        return false;
-    }
+    if (file == NULL)
+        return admin_cannot_be(path, "read");
     uint8_t *room = base_builder_resize(bytes, ACCESS_ENCODED_SIZE_MAX + 1);
     bytes->size = fread(room, 1, bytes->size, file);
     fclose(file);
@@ -518,9 +506,7 @@ static bool reader_open(struct reader *reader, const char *dir,
         return reader->download.objects != NULL;
     }
     reader->file = fopen(path, "re");
-    if (reader->file == NULL)
-        admin_fail("%s cannot be read: %s", path, strerror(errno));
-    return reader->file != NULL;
+    return reader->file != NULL || admin_cannot_be(path, "read");
 }
 
 /* The next four functions return NULL, or what is wrong. "": that is printed already. */

@@ -9,15 +9,11 @@
 #include "admin/cli/report.h"
 #include "admin/data/objects/open.h"
 #include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 #include "lib/base/log_journal.h"
+#include "lib/base/slice.h"
 
 enum { DIGITS = ADMIN_BUCKET_FOLDER_SIZE - 1 };
-
-static bool fail(const struct admin_objects *objects)
-{
-    admin_fail("%s", objects->failure);
-    return false;
-}
 
 static bool is_interrupted(void *context)
 {
@@ -39,19 +35,17 @@ struct admin_objects *admin_bucket_open(const char *location)
 bool admin_bucket_get(const char *location, const char *name, struct base_builder *bytes)
 {
     struct admin_objects *objects = admin_bucket_open(location);
-    bool good = objects != NULL &&
-                (admin_objects_get(objects, name, bytes) == ADMIN_OBJECTS_OK || fail(objects));
+    bool good = objects != NULL && (admin_objects_get(objects, name, bytes) == ADMIN_OBJECTS_OK ||
+                                    admin_fail_false("%s", objects->failure));
     admin_objects_close(objects);
     return good;
 }
 
 /* ---- Names ---- */
 
-static const char *piece_name(const char *folder, uint64_t number,
-                              char name[ADMIN_OBJECT_NAME_SIZE])
+static struct admin_text piece_name(const char *folder, uint64_t number)
 {
-    snprintf(name, ADMIN_OBJECT_NAME_SIZE, "%s/" ADMIN_ARCHIVE_KEYS ".%08" PRIu64, folder, number);
-    return name;
+    return admin_text("%s/" ADMIN_ARCHIVE_KEYS ".%08" PRIu64, folder, number);
 }
 
 /* Whether an upload makes such a name, apart from the manifest. */
@@ -61,7 +55,7 @@ static bool is_data(const char *name)
     if (strspn(name, "0123456789abcdef") != DIGITS)
         return false;
     name += DIGITS;
-    if (strncmp(name, piece, strlen(piece)) != 0)
+    if (!base_starts_with(name, piece))
         return strcmp(name, "/" ADMIN_ARCHIVE_USERS) == 0;
     name += strlen(piece);
     return strlen(name) >= 8 && name[strspn(name, "0123456789")] == '\0';
@@ -85,7 +79,7 @@ static enum admin_bucket_state state_of(struct admin_objects *objects)
     if (admin_objects_list(objects, (struct admin_objects_query){0}, note_state, &state) ==
         ADMIN_OBJECTS_OK)
         return state;
-    fail(objects);
+    admin_fail("%s", objects->failure);
     return ADMIN_BUCKET_UNREADABLE;
 }
 
@@ -99,21 +93,12 @@ enum admin_bucket_state admin_bucket_state(const char *location)
 
 /* ---- The manifest ---- */
 
-static void folder_draw(char folder[ADMIN_BUCKET_FOLDER_SIZE])
-{
-    uint64_t id;
-    ssize_t size = getrandom(&id, sizeof(id), 0);
-    TORC_ASSERT(size == sizeof(id));
-    snprintf(folder, ADMIN_BUCKET_FOLDER_SIZE, "%016" PRIx64, id);
-}
-
 /* The test's object has the name of an upload's. So if it stays, all versions take it for an unfinished backup. */
 static enum admin_objects_fitness store_test(struct admin_objects *objects)
 {
-    char folder[ADMIN_BUCKET_FOLDER_SIZE];
-    folder_draw(folder);
-    return admin_objects_test(objects, admin_text("%s/" ADMIN_ARCHIVE_USERS, folder).text,
-                              false /* must_delete */);
+    return admin_objects_test(
+        objects, admin_text("%016" PRIx64 "/" ADMIN_ARCHIVE_USERS, base_entropy_number()).text,
+        false /* must_delete */);
 }
 
 /* On a store without conditional writes, only the get protects a finished backup. */
@@ -174,7 +159,7 @@ bool admin_bucket_delete(const char *location, enum admin_bucket_state state)
     bool good = marked == ADMIN_OBJECTS_EXISTS ||
                 (marked == ADMIN_OBJECTS_OK && delete_data(objects, NULL, NULL) &&
                  admin_objects_delete(objects, ADMIN_ARCHIVE_MANIFEST) == ADMIN_OBJECTS_OK) ||
-                fail(objects);
+                admin_fail("%s", objects->failure);
     admin_objects_close(objects);
     return good;
 }
@@ -185,22 +170,20 @@ bool admin_upload_open(struct admin_upload *upload, const char *location)
 {
     *upload = (struct admin_upload){.objects = admin_bucket_open(location),
                                     .piece = base_builder_empty(base_allocator_system())};
-    folder_draw(upload->folder);
+    ADMIN_STORE(upload->folder, "%016" PRIx64, base_entropy_number());
     enum admin_bucket_state state =
         upload->objects != NULL ? state_of(upload->objects) : ADMIN_BUCKET_UNREADABLE;
     if (state != ADMIN_BUCKET_EMPTY && state != ADMIN_BUCKET_UNFINISHED) {
         upload->is_unreadable = state == ADMIN_BUCKET_UNREADABLE;
         if (!upload->is_unreadable)
-            admin_fail("%s is not empty; give each backup a new prefix", location);
-        return false;
+            return admin_fail_false("%s is not empty; give each backup a new prefix", location);
     }
     enum admin_objects_fitness fitness = store_test(upload->objects);
     upload->is_unreadable = fitness == ADMIN_OBJECTS_UNTESTED;
     if (upload->is_unreadable)
-        return fail(upload->objects);
+        return admin_fail_false("%s", upload->objects->failure);
     if (fitness != ADMIN_OBJECTS_KEEPS_CONDITION)
-        fprintf(stderr, "%swarning: %s. Run only one backup at a time there\n",
-                base_log_journal_prefix(STDERR_FILENO, LOG_WARNING), upload->objects->failure);
+        admin_warn("%s. Run only one backup at a time there", upload->objects->failure);
     return true;
 }
 
@@ -208,7 +191,7 @@ static bool put(struct admin_upload *upload, const char *name, struct base_bytes
 {
     upload->object_count++;
     return admin_objects_put(upload->objects, name, bytes) == ADMIN_OBJECTS_OK ||
-           fail(upload->objects);
+           admin_fail("%s", upload->objects->failure);
 }
 
 bool admin_upload_users(struct admin_upload *upload, struct base_bytes users)
@@ -218,11 +201,10 @@ bool admin_upload_users(struct admin_upload *upload, struct base_bytes users)
 
 bool admin_upload_flush(struct admin_upload *upload)
 {
-    char name[ADMIN_OBJECT_NAME_SIZE];
     struct base_bytes piece = base_builder_bytes(&upload->piece);
     upload->piece.size = 0;
     return piece.size == 0 ||
-           put(upload, piece_name(upload->folder, upload->piece_count++, name), piece);
+           put(upload, piece_name(upload->folder, upload->piece_count++).text, piece);
 }
 
 bool admin_upload_keys(struct admin_upload *upload, struct base_bytes bytes)
@@ -252,7 +234,7 @@ static bool is_still_whole(struct admin_upload *upload)
     uint64_t count = 0;
     const struct admin_objects_query own = {.prefix = upload->folder};
     if (admin_objects_list(upload->objects, own, count_one, &count) != ADMIN_OBJECTS_OK)
-        return fail(upload->objects);
+        return admin_fail_false("%s", upload->objects->failure);
     if (count == upload->object_count)
         return true;
     admin_fail("%s has lost objects while the backup was written", upload->objects->location);
@@ -273,15 +255,14 @@ bool admin_upload_finish(struct admin_upload *upload, struct base_bytes manifest
         admin_fail("%s. The command `backup` with --check says whether the backup is complete",
                    objects->failure);
     else if (status != ADMIN_OBJECTS_OK)
-        fail(objects);
+        admin_fail("%s", objects->failure);
     if (status != ADMIN_OBJECTS_OK)
         return false;
     objects->is_cancelled = NULL; /* The backup exists now, so it is too late to interrupt it. */
     if (!is_still_whole(upload))
         return false;
     if (!delete_data(objects, NULL, upload->folder))
-        fprintf(stderr, "%swarning: objects of an unfinished backup may stay: %s\n",
-                base_log_journal_prefix(STDERR_FILENO, LOG_WARNING), objects->failure);
+        admin_warn("objects of an unfinished backup may stay: %s", objects->failure);
     return true;
 }
 
@@ -290,8 +271,7 @@ void admin_upload_close(struct admin_upload *upload)
     if (upload->object_count > 0 && !upload->may_be_finished) {
         upload->objects->is_cancelled = NULL;
         if (!delete_data(upload->objects, upload->folder, NULL))
-            fprintf(stderr, "%swarning: objects of the unfinished backup may stay: %s\n",
-                    base_log_journal_prefix(STDERR_FILENO, LOG_WARNING), upload->objects->failure);
+            admin_warn("objects of the unfinished backup may stay: %s", upload->objects->failure);
     }
     admin_objects_close(upload->objects);
     base_builder_fini(&upload->piece);
@@ -301,16 +281,16 @@ void admin_upload_close(struct admin_upload *upload)
 
 static bool fetch_piece(struct admin_download *download)
 {
-    char name[ADMIN_OBJECT_NAME_SIZE];
     uint64_t size = download->size - download->at;
     size = size < ADMIN_BUCKET_PIECE_SIZE ? size : ADMIN_BUCKET_PIECE_SIZE;
-    piece_name(download->folder, download->at / ADMIN_BUCKET_PIECE_SIZE, name);
-    if (admin_objects_get(download->objects, name, &download->piece) != ADMIN_OBJECTS_OK)
-        return fail(download->objects);
+    const struct admin_text name =
+        piece_name(download->folder, download->at / ADMIN_BUCKET_PIECE_SIZE);
+    if (admin_objects_get(download->objects, name.text, &download->piece) != ADMIN_OBJECTS_OK)
+        return admin_fail_false("%s", download->objects->failure);
     if (download->piece.size != size)
         admin_fail("%s/%s is damaged: it has %zu bytes instead of %" PRIu64
                    "; use another copy of the backup",
-                   download->objects->location, name, download->piece.size, size);
+                   download->objects->location, name.text, download->piece.size, size);
     return download->piece.size == size;
 }
 
@@ -333,12 +313,10 @@ bool admin_download_read(struct admin_download *download, uint8_t *to, size_t si
 void admin_download_describe(const struct admin_download *download, uint64_t first, char *text,
                              size_t text_size)
 {
-    char name[ADMIN_OBJECT_NAME_SIZE];
     uint64_t last = (download->at - (download->at > 0)) / ADMIN_BUCKET_PIECE_SIZE;
     first = first / ADMIN_BUCKET_PIECE_SIZE < last ? first / ADMIN_BUCKET_PIECE_SIZE : last;
-    text[0] = '\0';
-    admin_append(text, text_size, "%s/%s", download->objects->location,
-                 piece_name(download->folder, first, name));
+    admin_store(text, text_size, "%s/%s", download->objects->location,
+                piece_name(download->folder, first).text);
     if (first < last)
         admin_append(text, text_size, ", or an object after it up to number %" PRIu64 ",", last);
 }

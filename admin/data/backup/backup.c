@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/interrupt.h"
 #include "admin/cli/progress.h"
@@ -100,7 +101,7 @@ static int copy_users(struct backup *backup)
     if (map != NULL && admin_access_read_users(map, &record, text) == TORC_OK)
         code = admin_archive_set_users(&backup->archive, &record) ? 0 : 1;
     else
-        snprintf(backup->failure, sizeof(backup->failure), "no node has sent the users");
+        ADMIN_STORE(backup->failure, "no node has sent the users");
     access_record_fini(&record);
     return code;
 }
@@ -149,12 +150,9 @@ static bool was_taken(struct backup *backup)
 static int copy(struct backup *backup)
 {
     struct admin_manifest *manifest = &backup->archive.manifest;
-    struct timespec now;
-    struct tm utc;
-    clock_gettime(CLOCK_REALTIME, &now);
-    backup->taken_s = now.tv_sec;
-    strftime(manifest->taken, sizeof(manifest->taken), "%Y-%m-%dT%H:%M:%SZ",
-             gmtime_r(&now.tv_sec, &utc));
+    uint64_t now_ms = admin_unix_ms();
+    backup->taken_s = (int64_t)(now_ms / 1000);
+    ADMIN_STORE(manifest->taken, "%s", admin_date(now_ms, "").text);
     ADMIN_STORE(manifest->cluster, "%s",
                 admin_id_text(backup->view.map.cluster.bytes, WIRE_ID_SIZE).text);
     backup->cut = admin_cut_new(&backup->view.map);
@@ -163,7 +161,7 @@ static int copy(struct backup *backup)
     const struct admin_cut_result *result =
         admin_cut_take(backup->cut, (struct admin_cut_wish){.hold_ms = ADMIN_HOLD_MS_MAX});
     backup->is_busy = result->outcome == ADMIN_CUT_LONG_COMMIT;
-    snprintf(backup->failure, sizeof(backup->failure), "%s", result->failure);
+    ADMIN_STORE(backup->failure, "%s", result->failure);
     int code = result->outcome == ADMIN_CUT_TAKEN    ? copy_keys(backup, result)
                : result->outcome == ADMIN_CUT_DENIED ? admin_fail("%s", result->failure)
                                                      : TRY_AGAIN;
@@ -238,23 +236,21 @@ static int finish(struct backup *backup, const char *given)
 static bool check_places(struct backup *backup)
 {
     if (admin_objects_is_remote(backup->dir)) {
-        const char *usual = getenv("TMPDIR");
         struct admin_objects *objects = admin_bucket_open(backup->dir);
         if (objects == NULL)
             return false;
         admin_objects_close(objects);
         if (backup->temp_dir == NULL)
-            backup->temp_dir = usual != NULL && usual[0] != '\0' ? usual : "/var/tmp";
+            backup->temp_dir = admin_temp_dir();
     }
     if (backup->temp_dir == NULL)
         return true;
     FILE *file = admin_spool_file_make(backup->temp_dir);
-    if (file == NULL) {
-        admin_refuse("%s cannot be written: %s. --temp-dir names another directory for the pages "
-                     "of collections",
-                     backup->temp_dir, strerror(errno));
-        return false;
-    }
+    if (file == NULL)
+        return admin_fail_false(
+            "%s cannot be written: %s. --temp-dir names another directory for the pages "
+            "of collections",
+            backup->temp_dir, strerror(errno));
     fclose(file);
     return true;
 }
@@ -322,12 +318,10 @@ static bool note_key(void *context, const struct admin_record *record)
 static void warn_of_spared(const struct backup *backup)
 {
     for (size_t i = 0; i < json_array_size(backup->spared); i++)
-        fprintf(stderr,
-                "%swarning: the older backup %s stays in spite of --keep: it is over twice as "
-                "large as every newer one. If the data was deleted on purpose, delete that "
-                "directory.\n",
-                base_log_journal_prefix(STDERR_FILENO, LOG_WARNING),
-                json_string_value(json_array_get(backup->spared, i)));
+        admin_warn("the older backup %s stays in spite of --keep: it is over twice as "
+                   "large as every newer one. If the data was deleted on purpose, delete that "
+                   "directory.",
+                   json_string_value(json_array_get(backup->spared, i)));
 }
 
 static void report(const struct backup *backup)

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
@@ -103,19 +104,19 @@ bool admin_ledger_open(struct admin_ledger *ledger, const char *path, const json
     int fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     ledger->path = path;
     if (fd < 0)
-        return !admin_fail("%s cannot be opened: %s", path, strerror(errno));
+        return admin_cannot_be(path, "opened");
     ledger->log = fdopen(fd, "a+");
     TORC_ASSERT(ledger->log != NULL);
     if (fstat(fd, &facts) != 0 || !S_ISREG(facts.st_mode))
-        return !admin_fail("%s is no regular file; give --log a new file", path);
-    if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-        return !admin_fail("another restore is writing %s", path);
+        return admin_fail_false("%s is no regular file; give --log a new file", path);
+    if (!admin_lock(fd))
+        return admin_fail_false("another restore is writing %s", path);
     off_t size = lines_take(ledger, run, key_count);
     if (size < 0)
-        return !admin_fail("%s is no log of this backup, cluster and --into; give --log a new file",
-                           path);
+        return admin_fail_false(
+            "%s is no log of this backup, cluster and --into; give --log a new file", path);
     if (ftruncate(fd, size) != 0 || fseeko(ledger->log, 0, SEEK_END) != 0)
-        return !admin_fail("%s cannot be written: %s", path, strerror(errno));
+        return admin_cannot_be(path, "written");
     if (size == 0)
         line_write(ledger, run);
     return admin_ledger_flush(ledger);
@@ -127,11 +128,8 @@ bool admin_ledger_open(struct admin_ledger *ledger, const char *path, const json
 static json_t *name_json(struct base_bytes name)
 {
     struct base_builder text = base_builder_empty(base_allocator_system());
-    for (size_t at = 0; at < name.size; at += ADMIN_ESCAPED_SIZE_MAX) {
-        json_t *piece = admin_json_escaped(base_bytes_of(name.data + at, name.size - at));
-        base_builder_text(&text, json_string_value(piece));
-        json_decref(piece);
-    }
+    for (size_t at = 0; at < name.size; at += ADMIN_ESCAPED_SIZE_MAX)
+        base_builder_text(&text, admin_escaped(base_bytes_of(name.data + at, name.size - at)).text);
     *base_builder_grow(&text, 1) = '\0';
     json_t *json = json_string((const char *)text.data);
     base_builder_fini(&text);
@@ -163,5 +161,5 @@ bool admin_ledger_flush(struct admin_ledger *ledger)
 {
     if (ledger->log == NULL || (fflush(ledger->log) == 0 && !ferror(ledger->log)))
         return true;
-    return !admin_fail("%s cannot be written: %s", ledger->path, strerror(errno));
+    return admin_cannot_be(ledger->path, "written");
 }

@@ -131,10 +131,9 @@ static int check_swaps(struct missing *run)
 static bool log_open(struct missing *run)
 {
     const struct admin_missing_wish *wish = run->wish;
-    struct admin_text checksum = admin_text("%016" PRIx64, wish->manifest->checksum);
-    json_t *name =
-        ADMIN_JSON("backup", checksum.text, "taken", wish->manifest->taken, "cluster", run->cluster,
-                   "into", admin_json_number(wish->into != ADMIN_NO_DATABASE, wish->into));
+    json_t *name = ADMIN_JSON("backup", admin_text("%016" PRIx64, wish->manifest->checksum).text,
+                              "taken", wish->manifest->taken, "cluster", run->cluster, "into",
+                              admin_json_number(wish->into != ADMIN_NO_DATABASE, wish->into));
     bool good = admin_ledger_open(&run->ledger, wish->log, name, wish->manifest->keys);
     json_decref(name);
     return good;
@@ -186,7 +185,7 @@ static bool offer_record(void *context, const struct admin_record *record)
     struct missing *run = context;
     struct base_bytes key = follow(run, record);
     if (admin_is_interrupted())
-        return !admin_fail("interrupted");
+        return admin_fail_false("interrupted");
     if (run->is_wanted && !record->continues &&
         admin_numbers_have(&run->ledger.settled, run->number)) {
         run->earlier += run->pass == 1;

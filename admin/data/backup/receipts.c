@@ -23,10 +23,8 @@ void admin_receipts_add(struct admin_receipts *receipts, struct base_key key)
 {
     if (receipts->count++ > 0)
         return;
-    json_t *name = admin_json_escaped(key.name);
-    snprintf(receipts->example, sizeof(receipts->example), "\"%.200s\" in database %u",
-             json_string_value(name), key.database);
-    json_decref(name);
+    ADMIN_STORE(receipts->example, "\"%.200s\" in database %u", admin_escaped(key.name).text,
+                key.database);
 }
 
 bool admin_receipts_report(const struct admin_receipts *receipts)

@@ -9,6 +9,7 @@
 #include "admin/data/backup/writer.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
+#include "lib/base/entropy.h"
 #include "lib/base/key.h"
 #include "ring/token.h"
 
@@ -101,12 +102,12 @@ static bool has_failed_check(const struct admin_refill *refill)
 static bool fail(const struct admin_refill *refill)
 {
     const char *text = torc_reply_text(refill->reply);
-    admin_fail("the cluster takes no more keys: %s%s. `torc-admin status` may say more",
-               text[0] != '\0' ? text : torc_status_text(torc_reply_status(refill->reply)),
-               torc_reply_outcome(refill->reply) == TORC_OUTCOME_UNKNOWN
-                   ? ". The keys of the last request may have been restored, and are not counted"
-                   : "");
-    return false;
+    return admin_fail_false(
+        "the cluster takes no more keys: %s%s. `torc-admin status` may say more",
+        text[0] != '\0' ? text : torc_status_text(torc_reply_status(refill->reply)),
+        torc_reply_outcome(refill->reply) == TORC_OUTCOME_UNKNOWN
+            ? ". The keys of the last request may have been restored, and are not counted"
+            : "");
 }
 
 static struct wire_op write_of(const struct admin_record *record)
@@ -345,8 +346,7 @@ static bool stage_open(struct admin_refill *refill, const struct admin_offer *of
         fate_of(refill, result_status(refill, 0), end_ms_of(record), offer->is_too_large);
     if (fate != ADMIN_FATES)
         return settle(refill, offer, fate);
-    ssize_t drawn = getrandom(&id.number, sizeof(id.number), 0);
-    TORC_ASSERT(drawn == sizeof(id.number));
+    base_entropy_fill(&id.number, sizeof(id.number));
     (void)base_key_stage_write(refill->stage, ring_token(record->key, bits) & ~(UINT64_MAX >> bits),
                                id);
     struct admin_wait wait = admin_wait_tries(TRIES_MAX, RETRY_PAUSE_MS);

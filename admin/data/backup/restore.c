@@ -21,6 +21,7 @@
 #include "admin/configure/settings/commands.h"
 #include "lib/base/key.h"
 #include "lib/base/minmax.h"
+#include "lib/base/slice.h"
 #include "lib/base/units.h"
 #include "lib/collection/head.h"
 
@@ -295,7 +296,7 @@ static void name_source(struct restore *restore)
 static struct admin_point_id point_in_mark(const char *source)
 {
     const char *point = strstr(source, MARK_POINT);
-    if (point == NULL || strncmp(source, MARK_BACKUP, strlen(MARK_BACKUP)) != 0)
+    if (point == NULL || !base_starts_with(source, MARK_BACKUP))
         return (struct admin_point_id){.number = 0};
     return (struct admin_point_id){.number = strtoull(point + strlen(MARK_POINT), NULL, 10),
                                    .cut = strtoull(source + strlen(MARK_BACKUP), NULL, 16)};

@@ -28,14 +28,13 @@ enum { ABANDONED_S = 24 * 3600 };
 
 /* ---- Names ---- */
 
-static const char *name_of(uint64_t number, const char *taken, char name[NAME_SIZE])
+static struct admin_text name_of(uint64_t number, const char *taken)
 {
-    size_t size = (size_t)snprintf(name, NAME_SIZE, "%0*" PRIu64 "-", DIGITS_MIN, number);
+    struct admin_text name = admin_text("%0*" PRIu64 "-", DIGITS_MIN, number);
     for (const char *at = taken; *at != '\0'; at++) {
         if (isalnum((unsigned char)*at)) /* Some file systems take no colons. */
-            name[size++] = *at;
+            admin_text_add(&name, "%c", *at);
     }
-    name[size] = '\0';
     return name;
 }
 
@@ -62,10 +61,9 @@ static int newest_first(const void *a, const void *b)
     return first != second ? (first < second) - (first > second) : strcmp(b, a);
 }
 
-static char *path_of(const char *parent, const char *name, char path[PATH_MAX])
+static struct admin_text path_of(const char *parent, const char *name)
 {
-    snprintf(path, PATH_MAX, "%s%s%s", parent, parent[strlen(parent) - 1] == '/' ? "" : "/", name);
-    return path;
+    return admin_text("%s%s%s", parent, parent[strlen(parent) - 1] == '/' ? "" : "/", name);
 }
 
 /* The names of a rotation's backups, the newest first. All zero at first. */
@@ -92,20 +90,14 @@ static void names_fini(struct names *names)
     base_array_free(base_allocator_system(), names->items, &names->capacity, NAME_SIZE);
 }
 
-static bool fail(const char *path, const char *verb)
-{
-    admin_fail("%s cannot be %s: %s", path, verb, strerror(errno));
-    return false;
-}
-
 static bool list_directory(const char *parent, struct names *names)
 {
     DIR *listing = opendir(parent);
     if (listing == NULL)
-        return fail(parent, "read");
+        return admin_cannot_be(parent, "read");
     for (const struct dirent *entry; (errno = 0, entry = readdir(listing)) != NULL;)
         add_name(names, entry->d_name, 0);
-    bool good = errno == 0 || fail(parent, "read");
+    bool good = errno == 0 || admin_cannot_be(parent, "read");
     closedir(listing);
     return good;
 }
@@ -137,12 +129,11 @@ static bool names_read(const char *parent, struct names *names)
 /* Makes the path of a backup that is newer than all others. */
 static bool next_path(const char *parent, const char *taken, char path[PATH_MAX])
 {
-    char name[NAME_SIZE];
     struct names names = {0};
     if (!names_read(parent, &names))
         return false;
-    path_of(parent, name_of(names.count == 0 ? 1 : number_of(names.items[0]) + 1, taken, name),
-            path);
+    uint64_t number = names.count == 0 ? 1 : number_of(names.items[0]) + 1;
+    admin_store(path, PATH_MAX, "%s", path_of(parent, name_of(number, taken).text).text);
     names_fini(&names);
     return true;
 }
@@ -162,7 +153,7 @@ bool admin_rotation_open(struct admin_rotation *rotation, const char *parent)
     if (strlen(parent) < PATH_MAX - 2 * NAME_SIZE && (mkdir(parent, 0700) == 0 || errno == EEXIST))
         rotation->parent_fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (rotation->parent_fd < 0)
-        return fail(parent, "written");
+        return admin_cannot_be(parent, "written");
     /* NFS shows other machines only the locks of files that are open for writing. */
     rotation->lock_fd =
         openat(rotation->parent_fd, LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -170,10 +161,9 @@ bool admin_rotation_open(struct admin_rotation *rotation, const char *parent)
         if (errno == EWOULDBLOCK)
             admin_fail("%s is being written by another backup; wait until that has ended", parent);
         else
-            admin_fail("%s/" LOCK " cannot be locked: %s", parent, strerror(errno));
-        return false;
+            return admin_fail_false("%s/" LOCK " cannot be locked: %s", parent, strerror(errno));
     }
-    snprintf(rotation->unfinished, sizeof(rotation->unfinished), "%s/" UNFINISHED, parent);
+    ADMIN_STORE(rotation->unfinished, "%s/" UNFINISHED, parent);
     return admin_archive_delete(rotation->unfinished);
 }
 
@@ -191,7 +181,7 @@ bool admin_rotation_add(struct admin_rotation *rotation, const struct admin_mani
     }
     return next_path(rotation->parent, manifest->taken, rotation->newest) &&
            (rename_synced(rotation, rotation->unfinished, rotation->newest) ||
-            fail(rotation->newest, "written"));
+            admin_cannot_be(rotation->newest, "written"));
 }
 
 enum finding { FOUND_BACKUP, FOUND_NOTHING, FOUND_FOREIGN, FOUND_FAILURE };
@@ -199,9 +189,8 @@ enum finding { FOUND_BACKUP, FOUND_NOTHING, FOUND_FOREIGN, FOUND_FAILURE };
 static enum finding inspect_directory(const char *path, const char *name,
                                       struct admin_manifest *ret_manifest)
 {
-    char expected[NAME_SIZE];
     return admin_archive_has_only_its_files(path) && admin_archive_manifest(path, ret_manifest) &&
-                   strcmp(name, name_of(number_of(name), ret_manifest->taken, expected)) == 0
+                   strcmp(name, name_of(number_of(name), ret_manifest->taken).text) == 0
                ? FOUND_BACKUP
                : FOUND_FOREIGN;
 }
@@ -229,7 +218,8 @@ static bool delete_backup(const struct admin_rotation *rotation, const char *pat
 {
     if (rotation->is_in_bucket)
         return admin_bucket_delete(path, ADMIN_BUCKET_FINISHED);
-    return (rename_synced(rotation, path, rotation->unfinished) || fail(path, "deleted")) &&
+    return (rename_synced(rotation, path, rotation->unfinished) ||
+            admin_cannot_be(path, "deleted")) &&
            admin_archive_delete(rotation->unfinished);
 }
 
@@ -245,17 +235,17 @@ bool admin_rotation_prune(struct admin_rotation *rotation, const struct admin_ma
     uint64_t found = 1; /* The new backup stays, whatever else has appeared meanwhile. */
     uint64_t keys = newest->keys, bytes = newest->bytes; /* The most of any backup that stays. */
     for (size_t i = 0; i < names.count; i++) {
-        char path[PATH_MAX];
         struct admin_manifest manifest;
         const char *name = names.items[i];
-        if (strcmp(path_of(rotation->parent, name, path), rotation->newest) == 0)
+        const struct admin_text path = path_of(rotation->parent, name);
+        if (strcmp(path.text, rotation->newest) == 0)
             continue;
         enum finding finding = rotation->is_in_bucket
-                                   ? inspect_bucket(rotation, path, name, &manifest)
-                                   : inspect_directory(path, name, &manifest);
+                                   ? inspect_bucket(rotation, path.text, name, &manifest)
+                                   : inspect_directory(path.text, name, &manifest);
         if (finding == FOUND_FOREIGN)
             fprintf(stderr, "%s stays, and does not count: it is not as `backup --keep` makes it\n",
-                    path);
+                    path.text);
         good = good && finding != FOUND_FAILURE;
         if (finding != FOUND_BACKUP || strcmp(manifest.cluster, newest->cluster) != 0)
             continue;
@@ -265,9 +255,10 @@ bool admin_rotation_prune(struct admin_rotation *rotation, const struct admin_ma
             if (found > keep)
                 json_array_append_new(spared, json_string(name));
         } else if (admin_refuses_harm()) {
-            admin_fail("%s stays in spite of --keep: a script must give --yes to delete it", path);
+            admin_fail("%s stays in spite of --keep: a script must give --yes to delete it",
+                       path.text);
             good = false;
-        } else if (delete_backup(rotation, path)) {
+        } else if (delete_backup(rotation, path.text)) {
             json_array_append_new(deleted, json_string(name));
         } else {
             good = false;
@@ -296,17 +287,16 @@ bool admin_rotation_preview(const char *parent, uint64_t keep, const char *clust
         return false;
     uint64_t found = 1;
     for (size_t i = 0; i < names.count; i++) {
-        char path[PATH_MAX];
         struct admin_manifest manifest;
-        path_of(parent, names.items[i], path);
-        bool is_backup = is_in_bucket
-                             ? admin_bucket_state(path) == ADMIN_BUCKET_FINISHED &&
-                                   admin_archive_manifest(path, &manifest)
-                             : inspect_directory(path, names.items[i], &manifest) == FOUND_BACKUP;
+        const struct admin_text path = path_of(parent, names.items[i]);
+        bool is_backup =
+            is_in_bucket ? admin_bucket_state(path.text) == ADMIN_BUCKET_FINISHED &&
+                               admin_archive_manifest(path.text, &manifest)
+                         : inspect_directory(path.text, names.items[i], &manifest) == FOUND_BACKUP;
         if (is_backup && strcmp(manifest.cluster, cluster) == 0 && ++found > keep) {
             admin_harm(ADMIN_DELETES_DATA,
                        "%s is deleted, unless it is over twice as large as every newer backup.",
-                       path);
+                       path.text);
             json_array_append_new(deleted, json_string(names.items[i]));
         }
     }
@@ -321,10 +311,10 @@ bool admin_rotation_preview(const char *parent, uint64_t keep, const char *clust
 static void list_backups(const char *dir, const struct names *names)
 {
     for (size_t i = 0; i < names->count && i < LISTED_MAX; i++) {
-        char path[PATH_MAX];
         struct admin_manifest manifest;
-        if (admin_archive_manifest(path_of(dir, names->items[i], path), &manifest))
-            fprintf(stderr, "%s  %s keys (%s) of cluster %s\n", path,
+        const struct admin_text path = path_of(dir, names->items[i]);
+        if (admin_archive_manifest(path.text, &manifest))
+            fprintf(stderr, "%s  %s keys (%s) of cluster %s\n", path.text,
                     admin_count(manifest.keys).text, admin_bytes(manifest.bytes).text,
                     manifest.cluster);
     }
@@ -334,10 +324,9 @@ static void list_backups(const char *dir, const struct names *names)
 
 static void drop_unfinished(const char *location, struct names *names)
 {
-    char path[PATH_MAX];
     size_t count = 0;
     for (size_t i = 0; i < names->count; i++) {
-        if (admin_archive_exists(path_of(location, names->items[i], path)))
+        if (admin_archive_exists(path_of(location, names->items[i]).text))
             memmove(names->items[count++], names->items[i], NAME_SIZE);
     }
     names->count = count;
@@ -370,12 +359,11 @@ static void history_explain(const char *dir)
 static void later_backups_warn(const char *dir, const struct admin_manifest *manifest,
                                const struct names *names)
 {
-    char path[PATH_MAX];
     admin_harm(ADMIN_IS_DOUBTFUL,
                "The command takes the backup of %s, which is %s itself. That directory also holds "
                "%zu newer backup%s of `backup --keep`. To take the newest, name %s.",
                manifest->taken, dir, names->count, names->count == 1 ? "" : "s",
-               path_of(dir, names->items[0], path));
+               path_of(dir, names->items[0]).text);
 }
 
 bool admin_rotation_named_backup(const char *dir, struct admin_manifest *ret_manifest)

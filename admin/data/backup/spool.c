@@ -17,8 +17,8 @@ struct entry {
 
 static bool fail(const struct admin_spool *spool, const char *reason)
 {
-    admin_fail("the pages of collections cannot be kept in %s: %s", spool->dir, reason);
-    return false;
+    return admin_fail_false("the pages of collections cannot be kept in %s: %s", spool->dir,
+                            reason);
 }
 
 /* Not all file systems have O_TMPFILE. There the file has a name for a moment. Others may write to the

@@ -38,23 +38,17 @@ static struct base_bytes default_rules(const struct access_record *record)
     return user != NULL ? user->rules : base_bytes_text(ACL_DEFAULT_TEXT);
 }
 
-static bool password_path(char ret_path[PATH_MAX])
+/* Returns the empty text if the command has no profile. */
+static struct admin_text password_path(void)
 {
     const char *profile = admin_keys_profile();
-    return profile != NULL && snprintf(ret_path, PATH_MAX, "%s/password", profile) < PATH_MAX;
-}
-
-static bool read_profile_password(char ret_password[ADMIN_PASSWORD_SIZE])
-{
-    char path[PATH_MAX];
-    return password_path(path) && admin_password_read(path, ret_password);
+    return profile != NULL ? admin_path(profile, "password") : admin_text("");
 }
 
 static bool add_password(struct plan *plan, const char *password)
 {
-    char text[ADMIN_PASSWORD_SIZE + 1];
-    (void)snprintf(text, sizeof(text), ">%s", password);
-    const struct base_bytes rule = base_bytes_text(text);
+    const struct admin_text text = admin_text(">%s", password);
+    const struct base_bytes rule = base_bytes_text(text.text);
     return acl_rules_apply(
         &(struct acl_change){.text = default_rules(&plan->backup), .rules = &rule, .rule_count = 1},
         &plan->rules);
@@ -98,7 +92,7 @@ static enum fate decide(struct plan *plan, bool replaces)
         fate = STAYS;
         base_builder_clear(&plan->rules);
         base_builder_append(&plan->rules, default_rules(&plan->present));
-    } else if (read_profile_password(password) && !acl_user_is_open(now) &&
+    } else if (admin_password_read(password_path().text, password) && !acl_user_is_open(now) &&
                acl_user_admits(now, base_bytes_text(password)) &&
                !acl_user_admits(next, base_bytes_text(password))) {
         fate = next->is_on && add_password(plan, password) ? KEEPS_PASSWORD : REFUSES_PASSWORD;
@@ -158,7 +152,6 @@ static int check_level_for_previous_release(const struct access_record *record,
 static int plan_init(struct plan *plan, const struct admin_backup_users *wish,
                      const struct cluster_map *map)
 {
-    char path[PATH_MAX];
 
     plan_begin(plan);
     if (!admin_archive_users(wish->dir, wish->manifest, &plan->backup))
@@ -169,7 +162,8 @@ static int plan_init(struct plan *plan, const struct admin_backup_users *wish,
     plan->changes_nothing =
         !wish->replaces &&
         !is_new(&plan->present, strcmp(cluster.text, wish->manifest->cluster) == 0);
-    if (!plan->changes_nothing && password_path(path) && admin_password_check(path) != 0)
+    if (!plan->changes_nothing && admin_keys_profile() != NULL &&
+        admin_password_check(password_path().text) != 0)
         return 2;
     if (!plan->changes_nothing && !wish->replaces && wish->read_newest != NULL &&
         !wish->read_newest(&plan->backup))
@@ -202,9 +196,7 @@ static bool list_lacking(const struct access_record *record, const struct access
         if (acl_name_is_default(name) || access_record_find_user(other, name) != NULL ||
             count++ >= LISTED_MAX)
             continue;
-        json_t *escaped = admin_json_escaped(name);
-        admin_append(names, NAMES_SIZE, "%s%s", count == 1 ? "" : ", ", json_string_value(escaped));
-        json_decref(escaped);
+        admin_append(names, NAMES_SIZE, "%s%s", count == 1 ? "" : ", ", admin_escaped(name).text);
     }
     if (count > LISTED_MAX)
         admin_append(names, NAMES_SIZE, " and %zu more", count - LISTED_MAX);

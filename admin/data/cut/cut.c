@@ -6,6 +6,8 @@
 #include "admin/cli/interrupt.h"
 #include "admin/data/cut/lines.h"
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
+#include "lib/base/entropy.h"
 
 struct admin_cut {
     struct admin_instant *instant;
@@ -18,9 +20,7 @@ struct admin_cut {
 
 uint64_t admin_cut_now_us(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    return base_clock_us(CLOCK_MONOTONIC);
 }
 
 const struct cluster_map *admin_cut_map(const struct admin_cut *cut)
@@ -72,8 +72,7 @@ void admin_cut_idle(struct admin_cut *cut, uint64_t until_us)
 const struct admin_cut_result *admin_cut_take(struct admin_cut *cut, struct admin_cut_wish wish)
 {
     admin_cut_end(cut);
-    ssize_t drawn = getrandom(&cut->id, sizeof(cut->id), 0);
-    TORC_ASSERT(drawn == sizeof(cut->id));
+    base_entropy_fill(&cut->id, sizeof(cut->id));
     admin_instant_begin(cut->instant, cut->id, wish, admin_cut_now_us());
     task_finish(cut);
     return admin_instant_result(cut->instant);

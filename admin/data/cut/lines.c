@@ -9,6 +9,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
 #include "lib/base/descriptors.h"
+#include "lib/base/entropy.h"
 #include "lib/net/net.h"
 #include "lib/wire/bundle.h"
 #include "lib/wire/forward.h"
@@ -104,7 +105,7 @@ static struct line *line_to(struct admin_lines *lines, const char *address)
     if (oldest->peer != NULL)
         net_disconnect(lines->net, oldest->peer);
     *oldest = (struct line){.peer = net_connect(lines->net, address)};
-    snprintf(oldest->address, sizeof(oldest->address), "%s", address);
+    ADMIN_STORE(oldest->address, "%s", address);
     return oldest;
 }
 
@@ -211,8 +212,7 @@ struct admin_lines *admin_lines_new(const struct wire_id *cluster, admin_lines_r
     uv_timer_init(&lines->loop, &lines->timer);
     int error = uv_async_init(&lines->loop, &lines->waker, on_wake);
     TORC_ASSERT(error == 0); /* The loop has the descriptor already. */
-    ssize_t drawn = getrandom(&lines->incarnation, sizeof(lines->incarnation), 0);
-    TORC_ASSERT(drawn == sizeof(lines->incarnation));
+    base_entropy_fill(&lines->incarnation, sizeof(lines->incarnation));
     lines->incarnation |= 1;
     lines->cluster = *cluster;
     lines->arena = wire_arena_new(allocator, MESSAGE_SIZE_MAX);

@@ -15,6 +15,7 @@ cc_library(
     ],
     hdrs = ["objects.h"],
     deps = [
+        "//admin/cli:directory",
         "//admin/cli:text",
         "//lib/base",
         "//lib/base:thread",

@@ -17,6 +17,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
+#include "admin/cli/text.h"
 #include "admin/data/objects/objects.h"
 #include "lib/base/slice.h"
 #include "lib/base/whole_file.h"
@@ -49,8 +51,8 @@ static bool go_up(const struct admin_objects *objects, char *path)
 /* Whether errno says that a name is missing, although the store is there. */
 static bool is_missing(const struct admin_objects *objects)
 {
-    char top[PATH_MAX];
-    return (errno == ENOENT || errno == ENOTDIR) && access(path_of(objects, "", top), F_OK) == 0;
+    return (errno == ENOENT || errno == ENOTDIR) &&
+           access(admin_path(objects->location, "").text, F_OK) == 0;
 }
 
 static enum admin_objects_status fail(struct admin_objects *objects, const char *name,
@@ -68,7 +70,7 @@ static void sweep_drafts(const struct admin_objects *objects)
     if (listing == NULL)
         return;
     for (const struct dirent *entry; (entry = readdir(listing)) != NULL;) {
-        if (strncmp(entry->d_name, DRAFT, strlen(DRAFT)) != 0)
+        if (!base_starts_with(entry->d_name, DRAFT))
             continue;
         int fd = openat(dirfd(listing), entry->d_name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
         if (fd < 0)
@@ -96,7 +98,7 @@ static int open_draft(const struct admin_objects *objects, char draft[PATH_MAX])
         int fd = mkostemp(path_of(objects, DRAFT "XXXXXX", draft), O_CLOEXEC);
         if (fd < 0)
             break;
-        if ((flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) && access(draft, F_OK) == 0)
+        if (admin_lock(fd) && access(draft, F_OK) == 0)
             return fd;
         close(fd);
     }
@@ -372,12 +374,10 @@ static enum admin_objects_status list(struct admin_objects *objects,
                                       const struct admin_objects_query *query,
                                       admin_object_taker take, void *context)
 {
-    char folder[ADMIN_OBJECT_NAME_SIZE];
     struct walk walk = {.objects = objects, .query = query, .take = take, .context = context};
     const char *slash = strrchr(query->prefix, '/');
-    snprintf(folder, sizeof(folder), "%.*s", slash == NULL ? 0 : (int)(slash + 1 - query->prefix),
-             query->prefix);
-    walk_folder(&walk, folder);
+    int folder_size = slash == NULL ? 0 : (int)(slash + 1 - query->prefix);
+    walk_folder(&walk, admin_text("%.*s", folder_size, query->prefix).text);
     return walk.has_failed ? ADMIN_OBJECTS_FAILED : ADMIN_OBJECTS_OK;
 }
 
@@ -413,7 +413,6 @@ static struct admin_objects *handle_of(const char *path, size_t size)
 struct admin_objects *admin_objects_directory(const char *path, bool may_create,
                                               char failure[ADMIN_OBJECTS_FAILURE_SIZE])
 {
-    char parent[PATH_MAX];
     size_t size = strlen(path);
     int fd = -1;
     errno = ENAMETOOLONG;
@@ -426,10 +425,9 @@ struct admin_objects *admin_objects_directory(const char *path, bool may_create,
         return NULL;
     }
     close(fd);
-    snprintf(parent, sizeof(parent), "%s/..", path);
     /* Above a mount point the sync may fail, and is not needed. */
-    bool is_synced = may_create && base_directory_sync(parent);
-    (void)is_synced;
+    if (may_create)
+        (void)!base_directory_sync(admin_path(path, "..").text);
     while (size > 1 && path[size - 1] == '/')
         size--;
     return handle_of(path, size);

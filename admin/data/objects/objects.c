@@ -23,10 +23,10 @@ enum admin_objects_status admin_objects_fail(struct admin_objects *objects,
                                              enum admin_objects_status status, const char *name,
                                              const char *format, ...)
 {
-    int size =
-        snprintf(objects->failure, sizeof(objects->failure), "%.*s%s%.*s ", LOCATION_SHOWN_MAX,
-                 objects->location, name[0] != '\0' ? "/" : "", ADMIN_OBJECT_NAME_SIZE, name);
-    ADMIN_FORMAT_SIZED(objects->failure + size, sizeof(objects->failure) - (size_t)size, format);
+    ADMIN_STORE(objects->failure, "%.*s%s%.*s ", LOCATION_SHOWN_MAX, objects->location,
+                name[0] != '\0' ? "/" : "", ADMIN_OBJECT_NAME_SIZE, name);
+    size_t size = strlen(objects->failure);
+    ADMIN_FORMAT_SIZED(objects->failure + size, sizeof(objects->failure) - size, format);
     return status;
 }
 
@@ -124,7 +124,7 @@ enum admin_objects_status admin_objects_list(struct admin_objects *objects,
     struct counting counting = {take, context, query.count_max};
     query.prefix = query.prefix != NULL ? query.prefix : "";
     query.after = query.after != NULL ? query.after : "";
-    snprintf(shortest, sizeof(shortest), "%sx", query.prefix);
+    ADMIN_STORE(shortest, "%sx", query.prefix);
     if (!admin_object_name_is_valid(shortest) || strlen(query.after) >= ADMIN_OBJECT_NAME_SIZE)
         return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, query.prefix,
                                   "cannot be listed: the prefix or the start is no valid name");

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "admin/cli/text.h"
 #include "admin/data/objects/s3.h"
 
 bool admin_objects_is_remote(const char *location)
@@ -25,12 +26,10 @@ struct admin_objects *admin_objects_open(const char *location, bool may_create,
 
 bool admin_objects_could_write(const char *location, char failure[ADMIN_OBJECTS_FAILURE_SIZE])
 {
-    char path[PATH_MAX];
-    snprintf(path, sizeof(path), "%s/", location); /* With the slash, a plain file fails. */
-    if (admin_objects_is_remote(location) || access(path, W_OK | X_OK) == 0 ||
-        (errno == ENOENT && access(dirname(path), W_OK | X_OK) == 0))
+    struct admin_text path = admin_text("%s/", location); /* With the slash, a plain file fails. */
+    if (admin_objects_is_remote(location) || access(path.text, W_OK | X_OK) == 0 ||
+        (errno == ENOENT && access(dirname(path.text), W_OK | X_OK) == 0))
         return true;
-    snprintf(failure, ADMIN_OBJECTS_FAILURE_SIZE, "%.512s cannot be written: %s", location,
-             strerror(errno));
-    return false;
+    return admin_fail_into(failure, ADMIN_OBJECTS_FAILURE_SIZE, "%.512s cannot be written: %s",
+                           location, strerror(errno));
 }

@@ -95,7 +95,7 @@ static enum admin_s3_verdict try_once(struct s3 *s3, struct call *call)
     }
     if (verdict == ADMIN_S3_DONE && call->query != NULL &&
         !admin_s3_page_read(answer, call->page)) {
-        snprintf(call->error.message, sizeof(call->error.message), "the answer is no valid list");
+        ADMIN_STORE(call->error.message, "the answer is no valid list");
         return ADMIN_S3_TRY_LATER;
     }
     call->is_in_doubt = call->is_in_doubt || admin_s3_leaves_doubt(&call->result);
@@ -111,7 +111,7 @@ static bool correct(struct s3 *s3, const struct call *call)
     const char *region = call->result.region[0] != '\0' ? call->result.region : call->error.region;
     if ((status == 301 || status == 307 || status == 400) && admin_s3_region_is_valid(region) &&
         strcmp(region, s3->profile.region) != 0) {
-        snprintf(s3->profile.region, sizeof(s3->profile.region), "%s", region);
+        ADMIN_STORE(s3->profile.region, "%s", region);
         return true;
     }
     if (status != 400 && status != 401 && status != 403)
@@ -128,7 +128,7 @@ static enum admin_objects_status give_up(struct s3 *s3, const struct call *call,
     bool is_unknown = call->is_in_doubt && call->request.method != ADMIN_S3_GET;
     admin_s3_explain(&call->result, &call->error, &s3->profile.credentials, reason);
     if (tries > 1)
-        snprintf(count, sizeof(count), " after %u tries", tries);
+        ADMIN_STORE(count, " after %u tries", tries);
     return admin_objects_fail(
         &s3->head, is_unknown ? ADMIN_OBJECTS_UNKNOWN : ADMIN_OBJECTS_FAILED, call->name,
         "%s %s%s: %s", is_unknown ? "may or may not be" : "cannot be", call->verb, count, reason);
@@ -290,7 +290,7 @@ static enum admin_objects_status list(struct admin_objects *objects,
                 flaw = "the store's pages are not sorted";
             if (order <= 0)
                 continue;
-            snprintf(last, sizeof(last), "%s", name);
+            ADMIN_STORE(last, "%s", name);
             idle_pages = 0;
             wants_more = take(context, name, page.entries[i].size);
         }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 
 #define LOWER_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
 #define ALPHANUMERIC     LOWER_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -17,7 +18,7 @@ static bool is_special_part(const char *part, size_t size)
 
 const char *admin_s3_address_read(const char *location, struct admin_s3_address *ret_address)
 {
-    if (strncmp(location, "s3://", strlen("s3://")) != 0)
+    if (!base_starts_with(location, "s3://"))
         return "a location must be a directory or s3://BUCKET/PREFIX. AWS_ENDPOINT_URL names a "
                "store other than Amazon's";
     const char *bucket = location + strlen("s3://");
@@ -82,10 +83,8 @@ static bool is_in_host(const struct admin_s3_profile *profile, const char *bucke
 static void begin_url(const struct admin_s3_profile *profile, const char *bucket,
                       struct base_builder *url)
 {
-    char amazon[ADMIN_S3_ENDPOINT_SIZE];
-    snprintf(amazon, sizeof(amazon), "https://s3.%s.amazonaws.com%s", profile->region,
-             strncmp(profile->region, "cn-", 3) == 0 ? ".cn" : "");
-    const char *endpoint = profile->endpoint[0] != '\0' ? profile->endpoint : amazon;
+    const struct admin_text amazon = admin_s3_amazon("s3", profile->region);
+    const char *endpoint = profile->endpoint[0] != '\0' ? profile->endpoint : amazon.text;
     const char *host = strstr(endpoint, "://") + 3;
     url->size = 0;
     if (is_in_host(profile, bucket))

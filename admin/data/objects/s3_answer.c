@@ -13,6 +13,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 #include "lib/base/number.h"
+#include "lib/base/slice.h"
 
 enum { PATH_SIZE = 256, ENTRIES_MAX = 10 * ADMIN_S3_PAGE_MAX };
 
@@ -101,7 +102,7 @@ static bool take_of_error(void *context, const char *path, const char *text)
 {
     static const char wrapper[] = "/ErrorResponse"; /* STS has it. */
     struct admin_s3_error *error = context;
-    if (strncmp(path, wrapper, strlen(wrapper)) == 0)
+    if (base_starts_with(path, wrapper))
         path += strlen(wrapper);
     if (strcmp(path, "/Error/Code") == 0)
         admin_store_printable(error->code, sizeof(error->code), text);
@@ -134,7 +135,7 @@ bool admin_s3_is_error(struct base_bytes body, struct admin_s3_error *ret_error)
         return false;
     admin_s3_error_read(body, ret_error);
     if (ret_error->message[0] == '\0')
-        snprintf(ret_error->message, sizeof(ret_error->message), "the body is an error");
+        ADMIN_STORE(ret_error->message, "the body is an error");
     return true;
 }
 
@@ -176,9 +177,9 @@ static bool take_of_grant(void *context, const char *path, const char *text)
     static const char root[] =
         "/AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/";
     char(*texts)[ADMIN_S3_TEXT_SIZE] = context;
-    for (size_t i = 0; i < GRANT_FIELD_COUNT && strncmp(path, root, strlen(root)) == 0; i++) {
+    for (size_t i = 0; i < GRANT_FIELD_COUNT && base_starts_with(path, root); i++) {
         if (strcmp(path + strlen(root), grant_fields[i]) == 0)
-            snprintf(texts[i], sizeof(texts[i]), "%s", text + strspn(text, " \t\r\n"));
+            ADMIN_STORE(texts[i], "%s", text + strspn(text, " \t\r\n"));
     }
     return true;
 }
@@ -239,17 +240,17 @@ static bool take_of_page(void *context, const char *path, const char *text)
 {
     static const char root[] = "/ListBucketResult/";
     struct listing *listing = context;
-    if (strncmp(path, root, strlen(root)) != 0)
+    if (!base_starts_with(path, root))
         return true;
     path += strlen(root);
     if (strcmp(path, "Contents") == 0 || strcmp(path, "CommonPrefixes") == 0)
         return add_entry(listing, strcmp(path, "Contents") != 0);
     if (strcmp(path, "Contents/Key") == 0 || strcmp(path, "CommonPrefixes/Prefix") == 0) {
-        snprintf(listing->key, sizeof(listing->key), "%s", text);
+        ADMIN_STORE(listing->key, "%s", text);
     } else if (strcmp(path, "Contents/Size") == 0) {
         listing->has_size = base_number_read_unsigned(base_bytes_text(text), &listing->size);
     } else if (strcmp(path, "NextContinuationToken") == 0) {
-        snprintf(listing->page->token, sizeof(listing->page->token), "%s", text);
+        ADMIN_STORE(listing->page->token, "%s", text);
     } else if (strcmp(path, "EncodingType") == 0) {
         listing->is_escaped = strcmp(text, "url") == 0;
     } else if (strcmp(path, "IsTruncated") == 0) {

@@ -132,7 +132,7 @@ static void set_options(CURL *easy, const struct admin_s3_profile *profile,
 {
     char scope[ADMIN_S3_REGION_SIZE + 16];
     const struct admin_s3_request *request = transfer->request;
-    snprintf(scope, sizeof(scope), "aws:amz:%s:s3", profile->region);
+    ADMIN_STORE(scope, "aws:amz:%s:s3", profile->region);
     curl_easy_setopt(easy, CURLOPT_URL, request->url);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
@@ -159,7 +159,7 @@ static void set_options(CURL *easy, const struct admin_s3_profile *profile,
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, transfer);
     if (request->front_size > 0) {
         char range[32];
-        snprintf(range, sizeof(range), "0-%zu", request->front_size - 1);
+        ADMIN_STORE(range, "0-%zu", request->front_size - 1);
         curl_easy_setopt(easy, CURLOPT_RANGE, range);
     }
     if (request->method == ADMIN_S3_DELETE)
@@ -184,7 +184,7 @@ static bool is_cancelled(const struct admin_objects *owner)
 static void end(struct admin_s3_result *result, enum admin_s3_ending ending, const char *reason)
 {
     result->ending = ending;
-    snprintf(result->reason, sizeof(result->reason), "%s", reason);
+    ADMIN_STORE(result->reason, "%s", reason);
 }
 
 static void read_head(CURL *easy, struct admin_s3_result *result)
@@ -192,7 +192,7 @@ static void read_head(CURL *easy, struct admin_s3_result *result)
     struct curl_header *header;
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &result->status);
     if (curl_easy_header(easy, "x-amz-bucket-region", 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
-        snprintf(result->region, sizeof(result->region), "%s", header->value);
+        ADMIN_STORE(result->region, "%s", header->value);
     if (curl_easy_header(easy, "date", 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
         time_t server_s = curl_getdate(header->value, NULL);
         result->clock_lead_s = server_s > 0 ? (int64_t)(admin_unix_ms() / 1000) - server_s : 0;
@@ -209,8 +209,7 @@ static void finish(CURL *easy, CURLcode code, struct transfer *transfer)
         end(result, ADMIN_S3_HOPELESS, "the answer is too large");
     else if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
         result->ending = ADMIN_S3_HOPELESS;
-        snprintf(result->reason, sizeof(result->reason),
-                 "%.180s. AWS_CA_BUNDLE names the file of a private CA", reason);
+        ADMIN_STORE(result->reason, "%.180s. AWS_CA_BUNDLE names the file of a private CA", reason);
     } else
         end(result, code == CURLE_URL_MALFORMAT ? ADMIN_S3_HOPELESS : ADMIN_S3_BROKEN, reason);
 }

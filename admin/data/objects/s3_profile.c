@@ -190,7 +190,7 @@ static void file_read(struct sources *sources, const char *name_variable, const 
     TORC_ASSERT(file->text != NULL);
     if (is_at_home && home == NULL)
         return;
-    snprintf(file->path, sizeof(file->path), "%s%s", is_at_home ? home : "", name + is_at_home);
+    ADMIN_STORE(file->path, "%s%s", is_at_home ? home : "", name + is_at_home);
     if (access(file->path, F_OK) != 0 && (errno == ENOENT || name == default_name))
         return;
     size_t size = FILE_SIZE_MAX + 1, kept = 0;
@@ -425,8 +425,7 @@ static void issuer_read(struct sources *sources, struct admin_s3_profile *profil
             variable("AWS_ROLE_SESSION_NAME", setting(sources, "role_session_name", "torc-admin")),
             issuer->session_name, sizeof(issuer->session_name)))
         fail(sources, "AWS_ROLE_SESSION_NAME may have up to 64 characters");
-    snprintf(issuer->endpoint, sizeof(issuer->endpoint), "https://sts.%s.amazonaws.com%s",
-             profile->region, strncmp(profile->region, "cn-", 3) == 0 ? ".cn" : "");
+    ADMIN_STORE(issuer->endpoint, "%s", admin_s3_amazon("sts", profile->region).text);
     endpoint_read(sources, "sts", "AWS_ENDPOINT_URL_STS", issuer->endpoint);
 }
 

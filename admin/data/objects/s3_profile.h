@@ -8,7 +8,9 @@
 
 #include <limits.h>
 
+#include "admin/cli/text.h"
 #include "admin/data/objects/objects.h"
+#include "lib/base/slice.h"
 
 enum { ADMIN_S3_REGION_SIZE = 64, ADMIN_S3_ENDPOINT_SIZE = 512, ADMIN_S3_TRIES_DEFAULT = 10 };
 enum { ADMIN_S3_TEXT_SIZE = 16 << 10 }; /* Limits a session token, and each text of an answer. */
@@ -54,5 +56,12 @@ static inline bool admin_s3_has_issuer(const struct admin_s3_profile *profile)
 }
 
 bool admin_s3_region_is_valid(const char *region);
+
+/* Returns the endpoint of one of Amazon's own services. */
+static inline struct admin_text admin_s3_amazon(const char *service, const char *region)
+{
+    return admin_text("https://%s.%s.amazonaws.com%s", service, region,
+                      base_starts_with(region, "cn-") ? ".cn" : "");
+}
 
 #endif /* TORC_ADMIN_DATA_OBJECTS_S3_PROFILE_H */

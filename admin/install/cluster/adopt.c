@@ -22,7 +22,7 @@ enum { EXIT_LOOK = 3 }; /* The operator has something to look at. */
 
 struct adoption {
     const char *dir;
-    char cluster_path[PATH_MAX], record_path[PATH_MAX];
+    struct admin_text cluster_path, record_path;
     struct cluster_map *map;
     struct access_record record;
 };
@@ -47,7 +47,7 @@ static int files_make(const struct adoption *adoption, struct admin_cluster_file
     const struct cluster_map *map = adoption->map;
     struct net_cluster_file *file = &files->cluster;
     /* A new cluster key would be one that no node has. */
-    if (admin_keys() != NULL && access(adoption->cluster_path, F_OK) != 0)
+    if (admin_keys() != NULL && access(adoption->cluster_path.text, F_OK) != 0)
         return admin_refuse("this cluster has keys already, and %s has no cluster.yaml: name the "
                             "directory that has its files",
                             adoption->dir);
@@ -69,7 +69,7 @@ static int key_add(const struct adoption *adoption, const struct net_key *half,
     memcpy(key.key, half->bytes, NET_KEY_SIZE);
     ADMIN_STORE(key.name, "%s", access_role_name(role));
     /* The first run has added the key, so somebody has revoked it since. */
-    if (access(adoption->record_path, F_OK) == 0 &&
+    if (access(adoption->record_path.text, F_OK) == 0 &&
         access_record_find_key(&adoption->record, key.key) == NULL)
         return admin_fail("the cluster no longer admits %s/%s.key, and this command does not bring "
                           "a revoked key back; `torc-admin access add` would",
@@ -91,8 +91,8 @@ static int record_keep(struct adoption *adoption, uint64_t version)
         return admin_fail("%s; run the command again", text);
     struct base_builder bytes = base_builder_empty(base_allocator_system());
     access_record_encode(&adoption->record, &bytes);
-    enum torc_status status = net_small_file_make(adoption->record_path, base_builder_bytes(&bytes),
-                                                  S_IRUSR | S_IWUSR, error);
+    enum torc_status status = net_small_file_make(
+        adoption->record_path.text, base_builder_bytes(&bytes), S_IRUSR | S_IWUSR, error);
     base_builder_fini(&bytes);
     if (status != TORC_OK && status != TORC_EXISTS)
         return admin_fail("%s", error);
@@ -136,16 +136,16 @@ static int kept_record_read(const struct adoption *adoption, struct access_recor
     static uint8_t bytes[ACCESS_ENCODED_SIZE_MAX];
     char error[NET_KEY_ERROR_SIZE];
     struct net_cluster_file cluster;
-    if (net_cluster_file_read(adoption->cluster_path, error, &cluster) != TORC_OK)
+    if (net_cluster_file_read(adoption->cluster_path.text, error, &cluster) != TORC_OK)
         return admin_refuse("%s", error);
     if (memcmp(cluster.cluster, adoption->map->cluster.bytes, NET_CLUSTER_ID_SIZE) != 0)
         return admin_refuse("%s belongs to another cluster", adoption->dir);
     size_t size;
-    if (!base_whole_file_read(adoption->record_path, bytes, sizeof(bytes), &size))
+    if (!base_whole_file_read(adoption->record_path.text, bytes, sizeof(bytes), &size))
         return admin_refuse("cannot read %s: %s; the command without --check makes that file",
-                            adoption->record_path, strerror(errno));
+                            adoption->record_path.text, strerror(errno));
     if (access_record_decode(base_bytes_of(bytes, size), record) != TORC_OK)
-        return admin_refuse("%s is damaged", adoption->record_path);
+        return admin_refuse("%s is damaged", adoption->record_path.text);
     return 0;
 }
 
@@ -245,8 +245,8 @@ int admin_cluster_adopt_main(int argc, char **argv)
         return code;
     static struct admin_target target;
     struct adoption adoption = {.dir = argv[1]};
-    admin_store(adoption.cluster_path, PATH_MAX, "%s/cluster.yaml", adoption.dir);
-    admin_store(adoption.record_path, PATH_MAX, "%s/adopted", adoption.dir);
+    adoption.cluster_path = admin_path(adoption.dir, "cluster.yaml");
+    adoption.record_path = admin_path(adoption.dir, "adopted");
     code = admin_target_find(&where, &target);
     if (code == 0)
         code = admin_target_map(&target, &adoption.map);

@@ -12,6 +12,7 @@
 #include "admin/client/target.h"
 #include "lib/base/entropy.h"
 #include "lib/base/hex.h"
+#include "router/tls/issue.h"
 
 const struct net_file_owner *admin_cluster_files_owner(const char *dir,
                                                        struct net_file_owner *buffer)
@@ -30,7 +31,7 @@ static int hand_over(const char *path)
     struct net_file_owner buffer;
     struct admin_text copy = admin_text("%s", path);
     const char *dir = dirname(copy.text);
-    struct admin_text cluster_file = admin_text("%s/cluster.yaml", dir);
+    struct admin_text cluster_file = admin_path(dir, "cluster.yaml");
     const struct net_file_owner *owner = admin_cluster_files_owner(dir, &buffer);
     struct stat facts;
     if (owner == NULL || lstat(cluster_file.text, &facts) != 0 || facts.st_uid != owner->user ||
@@ -59,17 +60,12 @@ int admin_cluster_key_make(const char *path, struct net_key *ret_key)
                                     : admin_fail("%s", error);
 }
 
-static int key_make(const char *dir, const char *name, struct net_key *ret_key)
-{
-    return admin_cluster_key_make(admin_text("%s/%s", dir, name).text, ret_key);
-}
-
 /* The key comes first: a cluster file never lists a key that was not stored. */
 static int cluster_file_make(const char *dir, struct net_cluster_file *file)
 {
     char error[NET_KEY_ERROR_SIZE];
     struct net_cluster_file found;
-    struct admin_text path = admin_text("%s/cluster.yaml", dir);
+    struct admin_text path = admin_path(dir, "cluster.yaml");
     enum torc_status status = net_cluster_file_read(path.text, error, &found);
     if (status == TORC_OK && memcmp(found.cluster, file->cluster, sizeof(found.cluster)) != 0)
         return admin_refuse("%s belongs to another cluster, %s; name a new directory", dir,
@@ -81,7 +77,7 @@ static int cluster_file_make(const char *dir, struct net_cluster_file *file)
     if (status != TORC_NOT_FOUND)
         return admin_refuse("%s", error);
     file->key_count = 1;
-    int code = key_make(dir, "cluster.key", &file->keys[0]);
+    int code = admin_cluster_key_make(admin_path(dir, "cluster.key").text, &file->keys[0]);
     if (code == 0 && net_cluster_file_write(path.text, file, error) != TORC_OK)
         code = admin_fail("%s", error);
     return code;
@@ -93,8 +89,9 @@ int admin_cluster_files_make(const char *dir, struct admin_cluster_files *files)
         return admin_fail("cannot make the directory %s: %s", dir, strerror(errno));
     int code = cluster_file_make(dir, &files->cluster);
     if (code == 0)
-        code = key_make(dir, "router.key", &files->router);
-    return code != 0 ? code : key_make(dir, "admin.key", &files->admin);
+        code = admin_cluster_key_make(admin_path(dir, "router.key").text, &files->router);
+    return code != 0 ? code
+                     : admin_cluster_key_make(admin_path(dir, "admin.key").text, &files->admin);
 }
 
 void admin_cluster_files_print(const char *dir)
@@ -105,6 +102,25 @@ void admin_cluster_files_print(const char *dir)
            "  router.key    for the routers (key_file)\n"
            "  admin.key     for torc-admin (--key-file)\n",
            dir);
+}
+
+bool admin_file_try(const char *path, struct net_small_file *ret_file)
+{
+    char error[NET_KEY_ERROR_SIZE];
+    if (net_small_file_read_text(path, error, ret_file) == TORC_OK)
+        return true;
+    ret_file->size = 0;
+    return false;
+}
+
+int admin_cluster_ca_make(const char *dir, const char *subject)
+{
+    char text[TLS_TEXT_SIZE];
+    const struct admin_text cert = admin_path(dir, "ca.crt"), key = admin_path(dir, "ca.key");
+    const struct tls_issue_files files = {cert.text, key.text};
+    return tls_issue_authority(&files, subject, ADMIN_CA_DAYS, text) == TORC_OK
+               ? 0
+               : admin_fail("%s", text);
 }
 
 void admin_cluster_password_make(char password[ADMIN_CLUSTER_PASSWORD_SIZE])

@@ -30,7 +30,18 @@ int admin_cluster_key_make(const char *path, struct net_key *ret_key);
 const struct net_file_owner *admin_cluster_files_owner(const char *dir,
                                                        struct net_file_owner *buffer);
 
-enum { ADMIN_CLUSTER_PASSWORD_SIZE = 65 };
+enum { ADMIN_CA_DAYS = 3650, ADMIN_CERTIFICATE_DAYS = 365, ADMIN_CLUSTER_PASSWORD_SIZE = 65 };
+
+static inline struct base_bytes admin_file_bytes(const struct net_small_file *file)
+{
+    return base_bytes_of(file->bytes, file->size);
+}
+
+/* Reads a text file, which may be missing or unreadable. *ret_file is then empty, and the result is false. */
+bool admin_file_try(const char *path, struct net_small_file *ret_file);
+
+/* Makes ca.crt and ca.key in the directory. Returns 0, or 1 after it has printed what is wrong. */
+int admin_cluster_ca_make(const char *dir, const char *subject);
 /* Removes a directory of plain files. True also if it is missing. False: errno has the reason. */
 bool admin_cluster_folder_remove(const char *dir);
 

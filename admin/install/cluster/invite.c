@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/hash.h"
 #include "lib/base/hex.h"
 #include "lib/base/slice.h"
@@ -72,10 +73,9 @@ void admin_retired_read(struct base_bytes text, struct admin_retired *retired)
     }
 }
 
-static struct base_bytes last_line(uint64_t checksum, char buffer[LINE_SIZE])
+static struct admin_text last_line(uint64_t checksum)
 {
-    snprintf(buffer, LINE_SIZE, ADMIN_INVITE_END "%016" PRIx64, checksum);
-    return base_bytes_text(buffer);
+    return admin_text(ADMIN_INVITE_END "%016" PRIx64, checksum);
 }
 
 void admin_invite_write(const struct admin_invite *invite, struct base_builder *out)
@@ -99,11 +99,9 @@ void admin_invite_write(const struct admin_invite *invite, struct base_builder *
     base_builder_text(out, "\n");
     struct base_bytes written = base_bytes_of(out->data + begin, out->size - begin);
     uint64_t checksum = 0;
-    char buffer[LINE_SIZE];
     while (take_line(&written, &line))
         checksum = base_hash_seeded(line, checksum);
-    base_builder_append(out, last_line(checksum, buffer));
-    base_builder_text(out, "\n");
+    base_builder_format(out, "%s\n", last_line(checksum).text);
 }
 
 /* Returns the file that the line begins. NULL: it begins none. */
@@ -124,7 +122,6 @@ static const char *split(struct base_bytes text, struct admin_invite *invite)
     struct net_small_file *file = NULL;
     struct base_bytes line;
     uint64_t checksum = 0;
-    char buffer[LINE_SIZE];
     while (take_line(&text, &line)) {
         struct net_small_file *next = file_of(line, invite);
         struct base_bytes rest = line;
@@ -133,17 +130,17 @@ static const char *split(struct base_bytes text, struct admin_invite *invite)
             continue;
         }
         if (base_slice_skip(&rest, ADMIN_INVITE_END))
-            return base_bytes_equal(line, last_line(checksum, buffer))
+            return base_bytes_equal(line, base_bytes_text(last_line(checksum).text))
                        ? NULL
                        : "its checksum is wrong, so a line was changed or lost";
         checksum = base_hash_seeded(line, checksum);
         if (next != NULL) {
             file = next;
         } else if (base_slice_skip(&rest, MADE) && rest.size < LINE_SIZE) {
-            snprintf(buffer, sizeof(buffer), "%.*s", (int)rest.size, (const char *)rest.data);
+            const struct admin_text made = admin_text_of(rest);
             char *end;
-            invite->made_ms = strtoull(buffer, &end, 10);
-            if (strncmp(end, AUTO, strlen(AUTO)) == 0)
+            invite->made_ms = strtoull(made.text, &end, 10);
+            if (base_starts_with(end, AUTO))
                 invite->auto_hosts = (uint16_t)strtoul(end + strlen(AUTO), NULL, 10);
         } else if (line.size >= sizeof(file->bytes) - file->size) {
             return "one of its files has more than 16KiB";
@@ -192,14 +189,12 @@ bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
         damage = split(base_bytes_of(plain, size), invite);
     explicit_bzero(plain, room);
     base_free(base_allocator_system(), plain, room);
-    if (damage != NULL) {
-        snprintf(error, NET_KEY_ERROR_SIZE, "%s", damage);
-        return false;
-    }
+    if (damage != NULL)
+        return admin_fail_into(error, NET_KEY_ERROR_SIZE, "%s", damage);
     for (enum admin_invite_file file = 0; file < ADMIN_INVITE_FILES; file++) {
         if (!check(invite, file, flaw)) {
-            snprintf(error, NET_KEY_ERROR_SIZE, "%s: %.400s", admin_invite_names[file], flaw);
-            return false;
+            return admin_fail_into(error, NET_KEY_ERROR_SIZE, "%s: %.400s",
+                                   admin_invite_names[file], flaw);
         }
     }
     return true;
@@ -228,11 +223,12 @@ bool admin_invite_size_read(const char *word, bool *ret_is_auto)
     return true;
 }
 
-bool admin_invite_cluster_key(const struct admin_invite *invite, struct net_key *ret_key)
+bool admin_invite_key(const struct admin_invite *invite, enum admin_invite_file file,
+                      struct net_key *ret_key)
 {
     char flaw[NET_KEY_ERROR_SIZE];
     struct net_key_pair pair;
-    struct base_bytes content = admin_invite_content(invite, ADMIN_INVITE_CLUSTER_KEY);
+    struct base_bytes content = admin_invite_content(invite, file);
     if (content.size == 0 || !net_key_pair_parse(content, flaw, &pair))
         return false;
     *ret_key = pair.public_half;

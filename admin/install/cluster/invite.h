@@ -71,8 +71,10 @@ bool admin_invite_read(FILE *in, char error[NET_KEY_ERROR_SIZE], struct admin_in
 /* Reads the value of an option --size. False: it is neither "auto" nor "one". */
 bool admin_invite_size_read(const char *word, bool *ret_is_auto);
 
-/* Finds the public half of the invite's cluster key. False: the invite is for routers alone. */
-bool admin_invite_cluster_key(const struct admin_invite *invite, struct net_key *ret_key);
+/* Finds the public half of the invite's cluster key or routers' key. False: it lacks that key, as one for routers
+ * alone lacks the cluster key. */
+bool admin_invite_key(const struct admin_invite *invite, enum admin_invite_file file,
+                      struct net_key *ret_key);
 
 static inline struct base_bytes admin_invite_content(const struct admin_invite *invite,
                                                      enum admin_invite_file file)

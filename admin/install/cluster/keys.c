@@ -39,7 +39,7 @@ static int check_earlier_run(const char *dir, const struct net_cluster_file *wan
 {
     static struct net_cluster_file found;
     char error[NET_KEY_ERROR_SIZE];
-    struct admin_text path = admin_text("%s/cluster.yaml", dir);
+    struct admin_text path = admin_path(dir, "cluster.yaml");
     if (net_cluster_file_read(path.text, error, &found) != TORC_OK ||
         memcmp(found.cluster, wanted->cluster, NET_CLUSTER_ID_SIZE) != 0)
         return 0; /* admin_cluster_files_make knows what to do. */
@@ -49,7 +49,7 @@ static int check_earlier_run(const char *dir, const struct net_cluster_file *wan
                                 "so add the seed with an editor",
                                 path.text, wanted->seeds[i]);
     }
-    path = admin_text("%s/cluster.key", dir);
+    path = admin_path(dir, "cluster.key");
     if (access(path.text, F_OK) != 0)
         return admin_refuse("%s is missing, and a new key would not match cluster.yaml; copy it "
                             "from a node, or name a new directory",

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/client/names.h"
@@ -23,8 +24,6 @@
 #include "router/tls/issue.h"
 
 enum {
-    AUTHORITY_DAYS = 3650,
-    CERTIFICATE_DAYS = 365,
     NODE_PORT = 7401,
     NAMES_MAX = 300,
     DIR_SIZE = 1024,
@@ -70,7 +69,7 @@ struct request {
         &(request).source),                                                                        \
     {"--days", ADMIN_OPTION_DURATION_OR_DAYS, "DURATION",                                          \
      "how long the routers' certificate is valid (365d)",                                          \
-     &(request).valid_ms, BASE_DAY_MS, AUTHORITY_DAYS * BASE_DAY_MS}
+     &(request).valid_ms, BASE_DAY_MS, ADMIN_CA_DAYS * BASE_DAY_MS}
 #define SIZE_OPTION(size)                                                                          \
     ADMIN_TEXT_OPTION("--size", "HOW",                                                             \
         "what a first torc-setup starts. auto: as many nodes and routers as suit the machine, with " \
@@ -161,8 +160,7 @@ static int read_names(struct profile *profile)
         net_small_file_read_text(path_of(profile, "names").text, error, &file);
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
-    return add_each(profile, admin_text("%.*s", (int)file.size, (const char *)file.bytes).text,
-                    0 /* port */);
+    return add_each(profile, admin_text_of(admin_file_bytes(&file)).text, 0 /* port */);
 }
 
 /* Returns localhost's names, the hosts of the seeds and the further names, followed by NULL. */
@@ -209,7 +207,7 @@ static int read_size(struct profile *profile)
     enum torc_status status = net_small_file_read_text(path.text, error, &file);
     if (status != TORC_OK)
         return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
-    struct admin_text word = admin_text("%.*s", (int)file.size, (const char *)file.bytes);
+    struct admin_text word = admin_text_of(admin_file_bytes(&file));
     word.text[strcspn(word.text, HOST_SEPARATORS)] = '\0';
     if (!admin_invite_size_read(word.text, &profile->is_auto))
         return admin_refuse("%s must have the word auto or one", path.text);
@@ -248,7 +246,7 @@ static int issue(struct profile *profile, uint64_t days, bool keeps_old)
     struct tls_issue_texts texts = tls_issue_texts_empty();
     size_t count;
     if (tls_issue_server_texts(&authority, all_names(profile, &count),
-                               days != 0 ? (uint32_t)days : CERTIFICATE_DAYS, text,
+                               days != 0 ? (uint32_t)days : ADMIN_CERTIFICATE_DAYS, text,
                                &texts) != TORC_OK)
         return admin_fail("%s", text);
     int code = put(profile, ADMIN_INVITE_TLS_KEY, &texts.key, keeps_old);
@@ -262,12 +260,10 @@ static int issue(struct profile *profile, uint64_t days, bool keeps_old)
 static int put_cluster_file(struct profile *profile, const struct net_cluster_file *before)
 {
     static struct net_small_file found;
-    char error[NET_KEY_ERROR_SIZE];
     struct base_builder text = base_builder_empty(base_allocator_system());
     net_cluster_file_format(before, &text);
-    bool is_plain =
-        net_small_file_read_text(path_of(profile, "cluster.yaml").text, error, &found) == TORC_OK &&
-        base_bytes_equal(base_bytes_of(found.bytes, found.size), base_builder_bytes(&text));
+    bool is_plain = admin_file_try(path_of(profile, "cluster.yaml").text, &found) &&
+                    base_bytes_equal(admin_file_bytes(&found), base_builder_bytes(&text));
     base_builder_clear(&text);
     net_cluster_file_format(&profile->cluster, &text);
     int code = put(profile, ADMIN_INVITE_CLUSTER_FILE, &text, !is_plain);
@@ -294,9 +290,8 @@ static int add_source_names(struct profile *profile)
 {
     const struct admin_source_profile *source = &profile->source;
     char host[NET_ADDRESS_HOST_SIZE];
-    struct admin_text names =
-        admin_text("%.*s", (int)source->names.size, (const char *)source->names.bytes);
-    int code = add_each(profile, names.text, 0 /* port */);
+    int code =
+        add_each(profile, admin_text_of(admin_file_bytes(&source->names)).text, 0 /* port */);
     for (size_t i = 0; i < source->cluster.seed_count && code == 0; i++) {
         admin_host_of(source->cluster.seeds[i], host);
         code = admin_host_port(&profile->cluster, host) == 0 ? add_name(profile, host) : 0;
@@ -436,24 +431,13 @@ static int publish(struct profile *profile, bool agreed)
 
 /* ---- cluster new ---- */
 
-static int make_authority(const struct profile *profile)
-{
-    char text[TLS_TEXT_SIZE];
-    struct admin_text cert = path_of(profile, "ca.crt");
-    struct admin_text key = path_of(profile, "ca.key");
-    const struct tls_issue_files files = {cert.text, key.text};
-    struct admin_text subject =
-        admin_text("torc %s", admin_id_text(profile->cluster.cluster, NET_CLUSTER_ID_SIZE).text);
-    if (tls_issue_authority(&files, subject.text, AUTHORITY_DAYS, text) != TORC_OK)
-        return admin_fail("%s", text);
-    return 0;
-}
-
 static int fill(struct profile *profile, uint64_t days)
 {
     static struct admin_cluster_files files;
     char password[ADMIN_CLUSTER_PASSWORD_SIZE], error[NET_KEY_ERROR_SIZE];
     base_entropy_fill(profile->cluster.cluster, NET_CLUSTER_ID_SIZE);
+    const struct admin_text subject =
+        admin_text("torc %s", admin_id_text(profile->cluster.cluster, NET_CLUSTER_ID_SIZE).text);
     files.cluster = profile->cluster;
     admin_cluster_password_make(password);
     int code = admin_cluster_files_make(profile->dir, &files);
@@ -466,7 +450,9 @@ static int fill(struct profile *profile, uint64_t days)
     if (code == 0 && profile->source.dir != NULL)
         code = follow_source(profile, days, false /* keeps_old */);
     else if (code == 0)
-        code = make_authority(profile) != 0 ? 1 : issue(profile, days, false /* keeps_old */);
+        code = admin_cluster_ca_make(profile->dir, subject.text) != 0
+                   ? 1
+                   : issue(profile, days, false /* keeps_old */);
     return code != 0 ? code : publish(profile, true /* agreed */);
 }
 
@@ -592,9 +578,7 @@ static int open_profile(struct profile *profile, const char *dir, bool locks)
                             "made");
     ADMIN_STORE(profile->dir, "%s", dir);
     profile->lock_fd = locks ? open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    /* Some network file systems have no locks for directories. */
-    if (profile->lock_fd >= 0 && flock(profile->lock_fd, LOCK_EX | LOCK_NB) != 0 &&
-        errno == EWOULDBLOCK)
+    if (profile->lock_fd >= 0 && !admin_lock(profile->lock_fd))
         return admin_fail("another command uses the profile %s; wait until it has finished", dir);
     if (net_cluster_file_read(path_of(profile, "cluster.yaml").text, error, &profile->cluster) !=
         TORC_OK)
@@ -690,14 +674,11 @@ static int keep_own_certificate(struct profile *profile, const struct request *r
 static bool has_matching_key(const struct profile *profile)
 {
     char text[TLS_TEXT_SIZE];
-    struct admin_text cert = path_of(profile, "tls.crt");
-    struct admin_text key = path_of(profile, "tls.key");
-    const struct tls_context_config files = {.cert_file = cert.text, .key_file = key.text};
-    struct tls_context *context;
-    if (tls_context_load(&files, text, &context) != TORC_OK)
-        return false;
+    struct tls_context *context = admin_review_load_files(path_of(profile, "tls.crt").text,
+                                                          path_of(profile, "tls.key").text, text);
+    bool matches = context != NULL;
     tls_context_free(context);
-    return true;
+    return matches;
 }
 
 /* A machine may get its name later, so this is no error. */
@@ -750,15 +731,15 @@ static int renew_certificate(struct profile *profile, struct request *request)
     request->port = admin_host_of(before.seeds[0], host);
     struct admin_text cert = path_of(profile, "tls.crt");
     bool is_made_here = tls_issue_has_made(cert.text, path_of(profile, "ca.crt").text);
+    bool keeps_old = !is_made_here || !has_matching_key(profile);
     int code;
     if (request->source != NULL) {
-        code = take_source(profile, request, !is_made_here || !has_matching_key(profile));
+        code = take_source(profile, request, keeps_old);
     } else if (is_made_here || request->replaces ||
                (access(cert.text, F_OK) != 0 && errno == ENOENT)) {
         code = add_requested(profile, request);
         if (code == 0)
-            code = issue(profile, request->valid_ms / BASE_DAY_MS,
-                         !is_made_here || !has_matching_key(profile));
+            code = issue(profile, request->valid_ms / BASE_DAY_MS, keeps_old);
     } else {
         code = keep_own_certificate(profile, request);
     }

@@ -25,15 +25,14 @@ static uint64_t tag_of_text(struct base_bytes text)
 
 void admin_secrets_of(const struct admin_invite *invite, struct admin_secrets *ret_secrets)
 {
-    char flaw[NET_KEY_ERROR_SIZE], text[TLS_TEXT_SIZE];
-    struct net_key_pair pair;
+    char text[TLS_TEXT_SIZE];
+    struct net_key key;
     struct tls_context *context;
     *ret_secrets = (struct admin_secrets){0};
     for (size_t i = 0; i < invite->cluster.key_count; i++)
         ret_secrets->tags[ADMIN_SECRET_CLUSTER_KEY][i] = tag_of_key(&invite->cluster.keys[i]);
-    if (net_key_pair_parse(admin_invite_content(invite, ADMIN_INVITE_ROUTER_KEY), flaw, &pair))
-        ret_secrets->tags[ADMIN_SECRET_ROUTER_KEY][0] = tag_of_key(&pair.public_half);
-    explicit_bzero(&pair, sizeof(pair));
+    if (admin_invite_key(invite, ADMIN_INVITE_ROUTER_KEY, &key))
+        ret_secrets->tags[ADMIN_SECRET_ROUTER_KEY][0] = tag_of_key(&key);
     const struct tls_context_config names = {.cert_file = "tls.crt", .key_file = "tls.key"};
     const struct tls_context_texts texts = {admin_invite_content(invite, ADMIN_INVITE_TLS_CERT),
                                             admin_invite_content(invite, ADMIN_INVITE_TLS_KEY)};

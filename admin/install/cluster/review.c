@@ -11,12 +11,20 @@ struct tls_context *admin_review_load(const struct admin_invite *invite, const c
                                       char text[TLS_TEXT_SIZE])
 {
     struct tls_context *context;
-    struct admin_text cert = admin_text("%s/tls.crt", place);
-    struct admin_text key = admin_text("%s/tls.key", place);
+    struct admin_text cert = admin_path(place, "tls.crt");
+    struct admin_text key = admin_path(place, "tls.key");
     const struct tls_context_config names = {.cert_file = cert.text, .key_file = key.text};
     const struct tls_context_texts texts = {admin_invite_content(invite, ADMIN_INVITE_TLS_CERT),
                                             admin_invite_content(invite, ADMIN_INVITE_TLS_KEY)};
     return tls_context_parse(&names, &texts, text, &context) == TORC_OK ? context : NULL;
+}
+
+struct tls_context *admin_review_load_files(const char *cert, const char *key,
+                                            char text[TLS_TEXT_SIZE])
+{
+    const struct tls_context_config files = {.cert_file = cert, .key_file = key};
+    struct tls_context *context;
+    return tls_context_load(&files, text, &context) == TORC_OK ? context : NULL;
 }
 
 bool admin_review_is_usable(const struct tls_context *context, char text[TLS_TEXT_SIZE])
@@ -95,7 +103,7 @@ static void compare_cluster_keys(const struct admin_invite *invite,
                                  char harm[ADMIN_REVIEW_TEXT_SIZE])
 {
     struct net_key used;
-    if (admin_invite_cluster_key(previous, &used) &&
+    if (admin_invite_key(previous, ADMIN_INVITE_CLUSTER_KEY, &used) &&
         !net_cluster_file_lists(&invite->cluster, &used))
         admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
                      "cluster.yaml no longer lists the cluster key of the previous invite. Nodes "

@@ -21,6 +21,9 @@ struct admin_review_hosts {
  * files PLACE/tls.crt and PLACE/tls.key. */
 struct tls_context *admin_review_load(const struct admin_invite *invite, const char *place,
                                       char text[TLS_TEXT_SIZE]);
+/* Does the same with two files. */
+struct tls_context *admin_review_load_files(const char *cert, const char *key,
+                                            char text[TLS_TEXT_SIZE]);
 /* Whether clients accept the certificate at this moment. If not, `text` says why. */
 bool admin_review_is_usable(const struct tls_context *context, char text[TLS_TEXT_SIZE]);
 

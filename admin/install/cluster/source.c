@@ -13,11 +13,6 @@
 static const char *const shared_names[ADMIN_SHARED_FILES] = {"ca.key", "ca.crt", "password",
                                                              "passwords"};
 
-static struct base_bytes content_of(const struct net_small_file *file)
-{
-    return base_bytes_of(file->bytes, file->size);
-}
-
 static int check_read(enum torc_status status, bool is_needed, const char *error,
                       struct net_small_file *file)
 {
@@ -69,11 +64,11 @@ int admin_source_profile_copy(const struct admin_source_profile *source, const c
     struct net_file_owner owner;
     int code = 0;
     for (enum admin_shared_file i = 0; i < ADMIN_SHARED_FILES && code == 0; i++) {
-        const struct base_bytes content = content_of(&source->shared[i]);
+        const struct base_bytes content = admin_file_bytes(&source->shared[i]);
         struct admin_text path = admin_path(dir, shared_names[i]);
         enum torc_status status = net_small_file_read(path.text, error, &found);
         if (content.size == 0 ||
-            (status == TORC_OK && base_bytes_equal(content, content_of(&found))))
+            (status == TORC_OK && base_bytes_equal(content, admin_file_bytes(&found))))
             continue;
         const struct admin_batch_file file = {
             .path = path.text,
@@ -108,7 +103,8 @@ void admin_source_profile_check_names(const struct admin_source_profile *source,
     char text[TLS_TEXT_SIZE];
     struct admin_text lacking = {""};
     const struct tls_context_config labels = {.cert_file = "tls.crt", .key_file = "tls.key"};
-    const struct tls_context_texts texts = {content_of(&source->cert), content_of(&source->key)};
+    const struct tls_context_texts texts = {admin_file_bytes(&source->cert),
+                                            admin_file_bytes(&source->key)};
     struct tls_context *context;
     if (names == NULL || !source->can_issue ||
         tls_context_parse(&labels, &texts, text, &context) != TORC_OK)

@@ -13,20 +13,18 @@ static bool binary_find(const char *exe_dir, const char *name, const char *built
                         char ret_path[PATH_MAX])
 {
     const char *chosen = getenv("TORC_BIN_DIR");
-    char places[3][PATH_MAX];
-    admin_store(places[0], PATH_MAX, "%.2000s/%s", chosen == NULL ? exe_dir : chosen, name);
-    admin_store(places[1], PATH_MAX, "%.2000s/%s", exe_dir, name);
-    admin_store(places[2], PATH_MAX, "%.2000s/../%s/%s", exe_dir, built, name);
+    const struct admin_text places[] = {admin_path(chosen == NULL ? exe_dir : chosen, name),
+                                        admin_path(exe_dir, name),
+                                        admin_text("%s/../%s/%s", exe_dir, built, name)};
     for (size_t i = 0; i < 3; i++) {
-        if (access(places[i], X_OK) == 0) {
-            memcpy(ret_path, places[i], PATH_MAX);
+        admin_store(ret_path, PATH_MAX, "%s", places[i].text);
+        if (access(ret_path, X_OK) == 0)
             return true;
-        }
     }
-    admin_refuse("there is no %s: not at %s, %s or %s; install the package torc-server, build "
-                 "it (./dev build), or set TORC_BIN_DIR to the directory that holds it",
-                 name, places[0], places[1], places[2]);
-    return false;
+    return admin_fail_false(
+        "there is no %s: not at %s, %s or %s; install the package torc-server, build "
+        "it (./dev build), or set TORC_BIN_DIR to the directory that holds it",
+        name, places[0].text, places[1].text, places[2].text);
 }
 
 int admin_dev_find_binaries(struct admin_binaries *ret_binaries)

@@ -8,19 +8,11 @@
 #include "admin/client/map.h"
 #include "lib/net/address.h"
 
-__attribute__((format(printf, 2, 3))) static void add(struct admin_text *differences,
-                                                      const char *format, ...)
-{
-    struct admin_text one;
-    ADMIN_FORMAT(one.text, format);
-    admin_text_add(differences, "%s%s", differences->text[0] == '\0' ? "" : "; ", one.text);
-}
-
 static void compare_numbers(struct admin_text *differences, const char *what, size_t existing,
                             size_t given)
 {
     if (existing != given)
-        add(differences, "it has %zu %s, given were %zu", existing, what, given);
+        admin_text_add(differences, "; it has %zu %s, given were %zu", existing, what, given);
 }
 
 static void compare_nodes(struct admin_text *differences, const struct cluster_map *existing,
@@ -30,16 +22,17 @@ static void compare_nodes(struct admin_text *differences, const struct cluster_m
         const struct cluster_map_node *node = &given->nodes[i],
                                       *found = admin_map_node(existing, node->id);
         if (found == NULL)
-            add(differences, "node %u is not in it", node->id);
+            admin_text_add(differences, "; node %u is not in it", node->id);
         else if (strcmp(found->address, node->address) != 0 &&
                  !net_address_equal(found->address, node->address))
-            add(differences, "in it node %u has the address %s", node->id, found->address);
+            admin_text_add(differences, "; in it node %u has the address %s", node->id,
+                           found->address);
         else if (memcmp(&found->storage, &node->storage, WIRE_ID_SIZE) != 0)
-            add(differences, "in it node %u has another storage id", node->id);
+            admin_text_add(differences, "; in it node %u has another storage id", node->id);
     }
     for (size_t i = 0; i < existing->node_count; i++) {
         if (admin_map_node(given, existing->nodes[i].id) == NULL)
-            add(differences, "it has a node %u too", existing->nodes[i].id);
+            admin_text_add(differences, "; it has a node %u too", existing->nodes[i].id);
     }
 }
 
@@ -60,15 +53,15 @@ struct admin_text admin_map_compare(const struct cluster_map *existing,
     compare_numbers(&differences, "as request_size_max", limits->request_size_max,
                     given->limits.request_size_max);
     if (existing->lease_ms != given->lease_ms)
-        add(&differences, "its lease is %u ms, given was %u ms", existing->lease_ms,
-            given->lease_ms);
+        admin_text_add(&differences, "; its lease is %u ms, given was %u ms", existing->lease_ms,
+                       given->lease_ms);
     if (existing->groups[0].consensus != given->groups[0].consensus)
-        add(&differences, "its consensus is %s, given was %s",
-            admin_consensus_name(existing->groups[0].consensus),
-            admin_consensus_name(given->groups[0].consensus));
+        admin_text_add(&differences, "; its consensus is %s, given was %s",
+                       admin_consensus_name(existing->groups[0].consensus),
+                       admin_consensus_name(given->groups[0].consensus));
     if (existing->commit != given->commit)
-        add(&differences, "its commit protocol is %s, given was %s",
-            admin_commit_name(existing->commit), admin_commit_name(given->commit));
+        admin_text_add(&differences, "; its commit protocol is %s, given was %s",
+                       admin_commit_name(existing->commit), admin_commit_name(given->commit));
     compare_nodes(&differences, existing, given);
-    return differences;
+    return admin_text("%s", differences.text + strspn(differences.text, "; "));
 }

@@ -166,7 +166,7 @@ static int make(const struct command *command, struct admin_map_spec *spec, bool
     struct admin_sending sending = {.deadline_ms = deadline_of(command),
                                     .store_ms = store_ms_of(command),
                                     .profile = command->profile};
-    int code = admin_init_send_with(spec, &sending, reason, sizeof(reason));
+    int code = admin_init_send(spec, &sending, reason, sizeof(reason));
     const struct admin_renew_options renewal = {.deadline_ms = deadline_of(command)};
     /* An old node would refuse the new map after it has given up the present one. A map that was saved
      * just now is the right one, even if some node has not taken it. */
@@ -174,7 +174,7 @@ static int make(const struct command *command, struct admin_map_spec *spec, bool
         (command->profile == NULL || !admin_saved_exists(command->profile)) &&
         admin_renew(spec, &renewal, reason, sizeof(reason)) == ADMIN_RENEW_DONE) {
         sending.deadline_ms = deadline_of(command);
-        code = admin_init_send_with(spec, &sending, reason, sizeof(reason));
+        code = admin_init_send(spec, &sending, reason, sizeof(reason));
     }
     if (code != 0)
         return admin_fail("init: %s", reason);
@@ -195,7 +195,7 @@ static int resume(const struct command *command, const struct admin_saved *saved
                                           .store_ms = store_ms_of(command),
                                           .profile = command->profile,
                                           .saved = saved->init};
-    if (admin_init_send_with(&saved->spec, &sending, reason, sizeof(reason)) != 0)
+    if (admin_init_send(&saved->spec, &sending, reason, sizeof(reason)) != 0)
         return admin_fail("init: %s.\n" ADMIN_SAVED_HELP, reason, command->profile);
     report(&saved->spec);
     return 0;

@@ -6,6 +6,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/wait.h"
 #include "admin/client/map.h"
 #include "router/acl/user.h"
@@ -40,8 +41,7 @@ int admin_profile_open(struct admin_profile *profile, const char *dir)
     profile->lock_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (profile->lock_fd < 0)
         return admin_refuse("%s cannot be opened: %s", dir, strerror(errno));
-    /* Some network file systems have no locks for directories. */
-    if (flock(profile->lock_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    if (!admin_lock(profile->lock_fd))
         return admin_fail("another `init` uses the profile %s; wait until that has ended", dir);
     int code = key_read(dir, "router.key", &profile->router);
     if (code == 0)

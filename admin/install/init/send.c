@@ -28,9 +28,8 @@ static bool node_send(struct admin_caller *caller, const struct cluster_map_node
     *ret_final = false;
     enum torc_status status = admin_caller_ask(caller, &question, NULL);
     if (status != TORC_OK) {
-        admin_store(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address,
-                    admin_caller_failure(caller, status));
-        return false;
+        return admin_fail_into(ret_reason, reason_size, "node %u at %s: %s", node->id,
+                               node->address, admin_caller_failure(caller, status));
     }
     const Torc__Wire__Result *result = admin_caller_result(caller);
     bool good = result->status == TORC_OK;
@@ -202,8 +201,8 @@ static enum outcome new_map_send(const struct admin_map_spec *spec,
     return outcome;
 }
 
-int admin_init_send_with(const struct admin_map_spec *spec, const struct admin_sending *sending,
-                         char *ret_reason, size_t reason_size)
+int admin_init_send(const struct admin_map_spec *spec, const struct admin_sending *sending,
+                    char *ret_reason, size_t reason_size)
 {
     static struct admin_survey_answer answers[CLUSTER_MAP_NODES_MAX];
     struct cluster_map *map;
@@ -229,13 +228,4 @@ int admin_init_send_with(const struct admin_map_spec *spec, const struct admin_s
             ? map_send(spec, answers, sending->saved, sending, ret_reason, reason_size)
             : new_map_send(spec, answers, sending, ret_reason, reason_size);
     return outcome == ACCEPTED ? 0 : 1;
-}
-
-int admin_init_send(const struct admin_map_spec *spec, uint64_t deadline_ms,
-                    bool (*stop)(void *context), void *context, char *ret_reason,
-                    size_t reason_size)
-{
-    const struct admin_sending sending = {
-        .deadline_ms = deadline_ms, .stop = stop, .context = context};
-    return admin_init_send_with(spec, &sending, ret_reason, reason_size);
 }

@@ -8,18 +8,6 @@
 
 enum { ADMIN_INIT_OLD_NODE = 2 };
 
-/*
- * Asks all nodes of `spec` whether they are as given. Only if they are, sends each of them the map,
- * until all have accepted it or `deadline_ms` (admin_now_ms) has passed. A node that already has
- * the same map accepts it. Returns 0, or 1 with everything that is wrong in ret_reason, cut to its
- * size. Calls `stop` after each failed try, and gives up if it returns true. `stop` may be NULL.
- * Returns ADMIN_INIT_OLD_NODE, with a reason, if a node or its data is below TORC_LEVEL_SERVED.
- * Hosts and zones in the map are those that the nodes report.
- */
-int admin_init_send(const struct admin_map_spec *spec, uint64_t deadline_ms,
-                    bool (*stop)(void *context), void *context, char *ret_reason,
-                    size_t reason_size);
-
 struct admin_sending {
     uint64_t deadline_ms;
     /* Each step in which the nodes write to their disks gets so long, even beyond the deadline. */
@@ -30,8 +18,15 @@ struct admin_sending {
     const Torc__Wire__Init *saved; /* Not NULL: this map is sent, and `spec` describes it. */
 };
 
-/* Does the same as admin_init_send. */
-int admin_init_send_with(const struct admin_map_spec *spec, const struct admin_sending *sending,
-                         char *ret_reason, size_t reason_size);
+/*
+ * Asks all nodes of `spec` whether they are as given. Only if they are, sends each of them the map,
+ * until all have accepted it or `deadline_ms` (admin_now_ms) has passed. A node that already has
+ * the same map accepts it. Returns 0, or 1 with everything that is wrong in ret_reason, cut to its
+ * size. Calls `stop` after each failed try, and gives up if it returns true. `stop` may be NULL.
+ * Returns ADMIN_INIT_OLD_NODE, with a reason, if a node or its data is below TORC_LEVEL_SERVED.
+ * Hosts and zones in the map are those that the nodes report.
+ */
+int admin_init_send(const struct admin_map_spec *spec, const struct admin_sending *sending,
+                    char *ret_reason, size_t reason_size);
 
 #endif /* TORC_ADMIN_INSTALL_INIT_SEND_H */

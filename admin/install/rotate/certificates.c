@@ -5,22 +5,15 @@
 #include "admin/cli/report.h"
 #include "admin/configure/trust/trust.h"
 #include "admin/install/cluster/commands.h"
+#include "admin/install/cluster/files.h"
 #include "admin/install/cluster/hosts.h"
+#include "admin/install/cluster/review.h"
 #include "lib/net/small_file.h"
 #include "router/tls/facts.h"
 #include "router/tls/inspect.h"
 #include "router/tls/issue.h"
 
-enum { CA_DAYS = 3650, CERTIFICATE_DAYS = 365 };
-
 static struct tls_facts present; /* Describes the profile's tls.crt. */
-
-/* Returns the name that `cluster new` gives to the CA. The names of its successors begin with that. */
-static struct admin_text ca_name_begin(void)
-{
-    return admin_text("torc %s",
-                      admin_id_text(admin_keys()->file.cluster, NET_CLUSTER_ID_SIZE).text);
-}
 
 /* *ret_is_own: the CA of a profile has issued it, which may be that of another site. The CA itself may be lost, so the
  * name decides. */
@@ -51,7 +44,7 @@ static int bundle_write(const struct admin_rotate_folder *folder, const char *fi
         struct admin_text path = admin_path(folder->own, i == 0 ? first : second);
         enum torc_status status = net_small_file_read_text(path.text, error, &file);
         if (status == TORC_OK)
-            base_builder_append(&bundle, base_bytes_of(file.bytes, file.size));
+            base_builder_append(&bundle, admin_file_bytes(&file));
         else if (status != TORC_NOT_FOUND)
             code = admin_fail("%s", error);
         if (bundle.size > 0 && bundle.data[bundle.size - 1] != '\n')
@@ -63,21 +56,17 @@ static int bundle_write(const struct admin_rotate_folder *folder, const char *fi
     return code;
 }
 
-/* The new CA gets another name, since some clients try only the first CA of a name. */
+/* The new CA gets another name, since some clients try only the first CA of a name. That name begins with the one that
+ * `cluster new` gives to the first CA. */
 static int authority_make(const struct admin_rotate_folder *folder)
 {
-    char text[TLS_TEXT_SIZE];
-    struct admin_text cert = admin_path(folder->own, "ca.crt");
-    struct admin_text key = admin_path(folder->own, "ca.key");
-    const struct tls_issue_files files = {cert.text, key.text};
     if (admin_rotate_keep_old(folder, "ca.crt") != 0 ||
         admin_rotate_keep_old(folder, "ca.key") != 0)
         return 1;
-    struct admin_text name = ca_name_begin();
-    admin_text_add(&name, " %s", admin_date(admin_unix_ms(), "new").text);
-    if (tls_issue_authority(&files, name.text, CA_DAYS, text) != TORC_OK)
-        return admin_fail("%s", text);
-    return 0;
+    const struct admin_text name = admin_text(
+        "torc %s %s", admin_id_text(admin_keys()->file.cluster, NET_CLUSTER_ID_SIZE).text,
+        admin_date(admin_unix_ms(), "new").text);
+    return admin_cluster_ca_make(folder->own, name.text);
 }
 
 int admin_certificates_add(const struct admin_rotate *rotation)
@@ -111,15 +100,12 @@ static void host_add(const struct tls_context *context, const char *address)
 static void hosts_restore(const struct admin_rotate *rotation)
 {
     char text[TLS_TEXT_SIZE];
-    struct admin_text cert = admin_path(rotation->folder.profile, "tls.crt");
-    struct admin_text key = admin_path(rotation->folder.profile, "tls.key");
-    const struct tls_context_config files = {.cert_file = cert.text, .key_file = key.text};
-    struct tls_context *context;
+    const char *profile = rotation->folder.profile;
     if (admin_rotate_exists(rotation->folder.own, "old-ca.key"))
         return;
     /* After a crash in the middle of the switch, the key does not match. All hosts are then added. */
-    if (tls_context_load(&files, text, &context) != TORC_OK)
-        context = NULL;
+    struct tls_context *context = admin_review_load_files(
+        admin_path(profile, "tls.crt").text, admin_path(profile, "tls.key").text, text);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         if (admin_rotate_has_node(rotation, &rotation->map.nodes[at]))
             host_add(context, rotation->map.nodes[at].address);
@@ -161,7 +147,7 @@ static int server_issue(const struct admin_rotate_folder *folder)
                                  server = {cert.text, key.text};
     for (size_t i = 0; i < present.name_count; i++)
         hosts[i] = present.names[i];
-    if (tls_issue_server(&server, &authority, hosts, CERTIFICATE_DAYS, text) != TORC_OK)
+    if (tls_issue_server(&server, &authority, hosts, ADMIN_CERTIFICATE_DAYS, text) != TORC_OK)
         return admin_fail("%s", text);
     return 0;
 }

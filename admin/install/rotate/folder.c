@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/report.h"
 #include "admin/install/cluster/files.h"
 #include "admin/install/cluster/invite.h"
@@ -39,7 +40,7 @@ int admin_rotate_copy(const char *from_dir, const char *from, const char *dir, c
     char error[NET_KEY_ERROR_SIZE];
     if (net_small_file_read(admin_path(from_dir, from).text, error, &file) != TORC_OK)
         return admin_fail("%s", error);
-    return admin_rotate_write(dir, name, base_bytes_of(file.bytes, file.size));
+    return admin_rotate_write(dir, name, admin_file_bytes(&file));
 }
 
 int admin_rotate_keep_old(const struct admin_rotate_folder *folder, const char *name)
@@ -80,9 +81,8 @@ int admin_rotate_folder_open(struct admin_rotate_folder *folder, const char *pro
                 "cluster.key router.key tls.crt tls.key | tar -C DIR -x",
                 profile, admin_invite_names[i]);
     }
-    /* Some network file systems have no locks for directories. */
     int fd = open(profile, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    if (fd >= 0 && !admin_lock(fd))
         return admin_fail("another command uses the profile %s; wait until it has finished",
                           profile);
     return read_taken(folder);

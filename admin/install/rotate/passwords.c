@@ -212,10 +212,8 @@ static int print_users(const struct admin_rotate *rotation, const char *title,
     for (uint32_t at = 0; at < record->user_count && code == 0; at++) {
         struct acl_user *user = user_at(record, at);
         if (is_listed(&passwords, user)) {
-            json_t *name = admin_json_escaped(record->users[at].name);
             admin_print(rotation->out, "%s", count++ == 0 ? title : "");
-            fprintf(rotation->out, "  %s\n", json_string_value(name));
-            json_decref(name);
+            fprintf(rotation->out, "  %s\n", admin_escaped(record->users[at].name).text);
         }
         acl_user_release(user);
     }

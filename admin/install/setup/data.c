@@ -5,6 +5,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/level.h"
+#include "admin/client/target.h"
 #include "admin/install/setup/run.h"
 #include "lib/base/hex.h"
 #include "shard/store/driver/directory.h"
@@ -46,7 +47,7 @@ bool admin_setup_data_is_empty(const char *dir)
 int admin_setup_data_look(const struct admin_setup_process *node,
                           const struct net_cluster_file *cluster, bool *ret_is_empty)
 {
-    char text[STORE_DIRECTORY_TEXT_SIZE], id[2 * NET_CLUSTER_ID_SIZE + 1];
+    char text[STORE_DIRECTORY_TEXT_SIZE];
     struct store_superblock superblock;
     *ret_is_empty = admin_setup_data_is_empty(node->dir);
     if (*ret_is_empty)
@@ -56,7 +57,7 @@ int admin_setup_data_look(const struct admin_setup_process *node,
     if (status == TORC_OK && memcmp(superblock.cluster_id, cluster->cluster, STORE_ID_SIZE) != 0)
         return admin_refuse("%s has a node of another cluster, %s; give that cluster's invite, or "
                             "another directory with --data",
-                            node->dir, base_hex_write(superblock.cluster_id, STORE_ID_SIZE, id));
+                            node->dir, admin_id_text(superblock.cluster_id, STORE_ID_SIZE).text);
     if (status == TORC_NOT_FOUND)
         return admin_refuse("%s has other files than those of a node, and only an empty directory "
                             "is formatted; empty it, or give another one with --data",
@@ -68,12 +69,11 @@ static int format(const struct admin_setup_machine *machine, const struct admin_
                   const struct net_cluster_file *cluster)
 {
     const struct net_file_owner *owner = &machine->users[ADMIN_SETUP_NODE].owner;
-    char id[2 * NET_CLUSTER_ID_SIZE + 1];
-    base_hex_write(cluster->cluster, NET_CLUSTER_ID_SIZE, id);
+    const struct admin_text id = admin_id_text(cluster->cluster, NET_CLUSTER_ID_SIZE);
     if (admin_setup_stop(machine, node) != 0 || admin_setup_make_dir(node->dir, owner) != 0)
         return 1;
     const char *const words[] = {
-        machine->binaries.shard, "format", "--dir", node->dir, "--cluster", id, NULL};
+        machine->binaries.shard, "format", "--dir", node->dir, "--cluster", id.text, NULL};
     if (!admin_setup_call(words, owner))
         return admin_fail(
             "%s cannot be formatted; its disk needs room, and the node's user must be "

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/install/cluster/files.h"
 #include "lib/base/hash.h"
 
 int admin_setup_note(const struct admin_setup_writer *writer, const char *name,
@@ -31,7 +32,7 @@ static int look(const struct admin_setup_writer *writer, struct admin_setup_file
     char error[NET_KEY_ERROR_SIZE];
     found.size = 0;
     enum torc_status status = net_small_file_read(file->path, error, &found);
-    struct base_bytes content = base_bytes_of(found.bytes, found.size);
+    struct base_bytes content = admin_file_bytes(&found);
     bool is_same = status == TORC_OK && base_bytes_equal(content, file->content);
     file->outcome = is_same ? ADMIN_SETUP_SAME : ADMIN_SETUP_WRITTEN;
     file->exists = status != TORC_NOT_FOUND;
@@ -112,8 +113,7 @@ int admin_setup_file_stage(const struct admin_setup_writer *writer,
 static void print_lacking(const struct admin_setup_file *file)
 {
     static struct net_small_file found;
-    char error[NET_KEY_ERROR_SIZE];
-    if (net_small_file_read_text(file->path, error, &found) != TORC_OK)
+    if (!admin_file_try(file->path, &found))
         return;
     const char *line = (const char *)file->content.data, *end = line + file->content.size;
     while (line < end) {

@@ -6,6 +6,7 @@
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
+#include "admin/install/cluster/files.h"
 #include "admin/install/cluster/hosts.h"
 #include "admin/install/cluster/review.h"
 #include "admin/install/setup/amend.h"
@@ -97,9 +98,8 @@ static int check_port(const struct install *install, const struct admin_setup_pr
                       unsigned port, const char *option)
 {
     char text[NET_TCP_TEXT_SIZE];
-    struct admin_text address = {""};
     struct net_tcp_listener listener;
-    admin_text_add(&address, "%s:%u", install->wishes->listen, port);
+    const struct admin_text address = admin_text("%s:%u", install->wishes->listen, port);
     if (net_tcp_listen(address.text, 1 /* backlog */, text, &listener) != TORC_OK)
         return admin_refuse("%s %s; give another %s or --listen", process->name, text, option);
     close(listener.fd);
@@ -218,7 +218,7 @@ static int plan_amendments(const struct install *install, struct step *step)
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_setup_process_of(install->machine, earlier, process->kind, process->number, &before);
     admin_setup_settings(install->machine, earlier, &before, &earlier_text);
-    base_builder_append(&text, base_bytes_of(found.bytes, found.size));
+    base_builder_append(&text, admin_file_bytes(&found));
     if (process->number > given.data.count)
         given.data.count = 0; /* --data names no directory for this node. */
     const struct admin_setup_amendment amendment = {&given, base_builder_bytes(&earlier_text),
@@ -447,32 +447,29 @@ static void print_command(const struct install *install, const char *before, con
     printf("\n");
 }
 
-enum { WORD_SIZE = NET_CLUSTER_SEED_SIZE + 2 };
-
-/* Writes a node's address as a shell takes it: brackets need quotes. */
-static bool address_word(const char *host, unsigned port, char ret_word[WORD_SIZE])
+/* Returns a node's address as a shell takes it: brackets need quotes. Empty: the host has none. */
+static struct admin_text address_word(const char *host, unsigned port)
 {
     char address[NET_CLUSTER_SEED_SIZE];
-    if (!admin_host_address(host, port, address))
-        return false;
-    admin_store(ret_word, WORD_SIZE, strchr(address, '[') != NULL ? "'%s'" : "%s", address);
-    return true;
+    if (port == 0 || !admin_host_address(host, port, address))
+        return admin_text("");
+    return admin_text(strchr(address, '[') != NULL ? "'%s'" : "%s", address);
 }
 
 static void print_wiped(const struct install *install, const struct admin_setup_process *node)
 {
-    char address[WORD_SIZE];
-    if (address_word(install->wishes->host, admin_setup_port(install->wishes, node), address))
+    const struct admin_text address =
+        address_word(install->wishes->host, admin_setup_port(install->wishes, node));
+    if (address.text[0] != '\0')
         printf("%s was empty, so %s is a new node. If its disk was only not mounted, stop\n"
                "the node, mount the disk, and start it again. If a cluster has lost a node there:\n"
                "  torc-admin replace %s --with %s --profile PROFILE\n",
-               node->dir, node->name, install->wishes->host, address);
+               node->dir, node->name, install->wishes->host, address.text);
 }
 
 static void print_next_steps(const struct install *install, bool has_worked)
 {
     const struct admin_setup_wishes *wishes = install->wishes;
-    char address[WORD_SIZE];
     /* The commands name the first new node, because nodes that run already may not know the new ports yet. */
     unsigned new_port = 0;
     for (const struct step *step = install->steps; step < install->steps + install->count; step++) {
@@ -481,13 +478,14 @@ static void print_next_steps(const struct install *install, bool has_worked)
         if (step->is_formatted && step->settings.exists)
             print_wiped(install, &step->process);
     }
-    if (new_port != 0 && address_word(wishes->host, new_port, address))
+    const struct admin_text address = address_word(wishes->host, new_port);
+    if (address.text[0] != '\0')
         printf(
             "New nodes wait for one of these commands, on the machine that has the profile:\n"
             "  torc-admin init --profile PROFILE  # for a new cluster, when all hosts are set up\n"
             "  torc-admin grow %s --profile PROFILE  # to join a running cluster\n"
             "  torc-admin replace OLD --with %s --profile PROFILE  # in place of a machine\n",
-            address, address);
+            address.text, address.text);
     if (install->needs_restart && has_worked)
         print_command(install,
                       "The changes need a restart, on one machine at a time:", "restart --wait");

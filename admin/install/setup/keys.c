@@ -5,10 +5,13 @@
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
+#include "admin/client/target.h"
+#include "admin/install/cluster/files.h"
 #include "admin/install/cluster/retired.h"
 #include "admin/install/cluster/review.h"
 #include "admin/install/setup/run.h"
 #include "lib/base/hex.h"
+#include "lib/base/slice.h"
 #include "router/tls/facts.h"
 #include "router/tls/inspect.h"
 
@@ -36,7 +39,7 @@ static void known_read(const struct admin_setup_machine *machine, struct admin_r
     char error[NET_KEY_ERROR_SIZE];
     ret_known->count = 0;
     if (net_small_file_read(admin_path(machine->notes, RETIRED_NOTE).text, error, &note) == TORC_OK)
-        admin_retired_read(base_bytes_of(note.bytes, note.size), ret_known);
+        admin_retired_read(admin_file_bytes(&note), ret_known);
 }
 
 static void compare(const struct admin_setup_machine *machine, const struct admin_invite *invite,
@@ -44,11 +47,8 @@ static void compare(const struct admin_setup_machine *machine, const struct admi
 {
     static struct admin_invite found;
     char error[NET_KEY_ERROR_SIZE];
-    for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
-        if (net_small_file_read_text(admin_path(machine->etc, admin_invite_names[i]).text, error,
-                                     &found.files[i]) != TORC_OK)
-            found.files[i].size = 0;
-    }
+    for (size_t i = 0; i < ADMIN_INVITE_FILES; i++)
+        (void)admin_file_try(admin_path(machine->etc, admin_invite_names[i]).text, &found.files[i]);
     if (!net_cluster_file_parse(admin_invite_content(&found, ADMIN_INVITE_CLUSTER_FILE), error,
                                 &found.cluster))
         found.cluster.key_count = 0;
@@ -70,7 +70,7 @@ static bool has_earlier_ca(const struct comparison *both)
 {
     static const char prefix[] = "/CN=torc ";
     const char *invited = both->invited.issuer, *installed = both->installed.issuer;
-    return strncmp(invited, prefix, strlen(prefix)) == 0 &&
+    return base_starts_with(invited, prefix) &&
            strncmp(invited, installed, strlen(prefix) + (size_t)2 * NET_CLUSTER_ID_SIZE) == 0 &&
            strcmp(invited, installed) < 0;
 }
@@ -107,16 +107,15 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
 {
     static struct net_cluster_file found;
     static struct net_small_file note;
-    char error[NET_KEY_ERROR_SIZE], text[2 * NET_CLUSTER_ID_SIZE + 1];
-    char id[sizeof(text)];
+    char error[NET_KEY_ERROR_SIZE];
     if (net_cluster_file_read(admin_path(machine->etc, "cluster.yaml").text, error, &found) ==
             TORC_OK &&
         memcmp(found.cluster, invite->cluster.cluster, NET_CLUSTER_ID_SIZE) != 0)
         return admin_refuse("%s belongs to another cluster, %s, and the invite is for %s. Check "
                             "the machine and the profile. To give the machine's cluster up, run "
                             "`torc-setup stop`, and delete this directory and the nodes' data",
-                            machine->etc, base_hex_write(found.cluster, NET_CLUSTER_ID_SIZE, text),
-                            base_hex_write(invite->cluster.cluster, NET_CLUSTER_ID_SIZE, id));
+                            machine->etc, admin_id_text(found.cluster, NET_CLUSTER_ID_SIZE).text,
+                            admin_id_text(invite->cluster.cluster, NET_CLUSTER_ID_SIZE).text);
     struct comparison both;
     bool is_successor = false;
     compare(machine, invite, &both);
@@ -134,8 +133,7 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
         net_small_file_read(admin_path(machine->notes, "invite-made").text, error, &note) !=
             TORC_OK)
         return 0;
-    ADMIN_STORE(text, "%.*s", (int)(note.size < 20 ? note.size : 20), (const char *)note.bytes);
-    uint64_t last_ms = strtoull(text, NULL, 10);
+    uint64_t last_ms = strtoull(admin_text_of(admin_file_bytes(&note)).text, NULL, 10);
     if (invite->made_ms >= last_ms)
         return 0;
     return admin_refuse("this machine has read a newer invite (%s), and this one (%s) could bring "
@@ -186,7 +184,8 @@ static int check_kept_keys(const struct plan *plan, const struct net_cluster_fil
     const struct admin_setup_file *key = &plan->files[ADMIN_INVITE_CLUSTER_KEY], *differing = NULL;
     struct net_key own, invited;
     if (key->outcome == ADMIN_SETUP_KEPT &&
-        (!installed_key(plan, &own) || !admin_invite_cluster_key(plan->invite, &invited) ||
+        (!installed_key(plan, &own) ||
+         !admin_invite_key(plan->invite, ADMIN_INVITE_CLUSTER_KEY, &invited) ||
          !net_key_equal(&own, &invited)))
         differing = key;
     if (list->outcome == ADMIN_SETUP_KEPT &&
@@ -244,11 +243,9 @@ static int check_cluster_keys(const struct plan *plan)
 
 static struct tls_context *load_installed(const struct plan *plan)
 {
-    const struct tls_context_config files = {.cert_file = plan->files[ADMIN_INVITE_TLS_CERT].path,
-                                             .key_file = plan->files[ADMIN_INVITE_TLS_KEY].path};
     char text[TLS_TEXT_SIZE];
-    struct tls_context *context;
-    return tls_context_load(&files, text, &context) == TORC_OK ? context : NULL;
+    return admin_review_load_files(plan->files[ADMIN_INVITE_TLS_CERT].path,
+                                   plan->files[ADMIN_INVITE_TLS_KEY].path, text);
 }
 
 /* NULL: `fresh` has all names of the installed certificate. */

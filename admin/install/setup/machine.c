@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/install/cluster/files.h"
 #include "admin/install/cluster/hosts.h"
 #include "lib/base/assert.h"
 #include "lib/base/cgroup.h"
@@ -89,10 +90,8 @@ const char *admin_setup_program(const struct admin_setup_machine *machine,
 struct admin_text admin_setup_setting(const struct admin_setup_process *process, const char *name)
 {
     static struct net_small_file file;
-    char error[NET_KEY_ERROR_SIZE];
-    if (net_small_file_read_text(process->settings, error, &file) != TORC_OK)
-        file.size = 0;
-    return admin_setup_lines_value(base_bytes_of(file.bytes, file.size), name);
+    (void)admin_file_try(process->settings, &file);
+    return admin_setup_lines_value(admin_file_bytes(&file), name);
 }
 
 void admin_setup_process_of(const struct admin_setup_machine *machine,

@@ -36,15 +36,11 @@ static struct admin_text file_of(struct base_bytes values, const char *name)
 static bool has_usable_certificate(struct base_bytes values, char text[ADMIN_SETUP_TRIAL_TEXT_SIZE])
 {
     static_assert((int)ADMIN_SETUP_TRIAL_TEXT_SIZE >= (int)TLS_TEXT_SIZE, "the text fits");
-    const struct admin_text cert = file_of(values, "tls-cert-file"),
-                            key = file_of(values, "tls-key-file");
-    struct tls_context *context;
     if (admin_setup_lines_value(values, "resp.tls_listen").text[0] == '\0')
         return true;
-    const struct tls_context_config files = {.cert_file = cert.text, .key_file = key.text};
-    if (tls_context_load(&files, text, &context) != TORC_OK)
-        return false;
-    bool is_usable = admin_review_is_usable(context, text);
+    struct tls_context *context = admin_review_load_files(
+        file_of(values, "tls-cert-file").text, file_of(values, "tls-key-file").text, text);
+    bool is_usable = context != NULL && admin_review_is_usable(context, text);
     tls_context_free(context);
     return is_usable;
 }

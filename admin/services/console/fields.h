@@ -30,6 +30,18 @@ static inline const json_t *field_find(const json_t *object, const char *list, c
     return NULL;
 }
 
+static inline const json_t *field_node(const json_t *state, json_int_t id)
+{
+    return field_find(state, "nodes", "node", id);
+}
+
+/* Returns the element of such an array that has the same field `name` as `item`, or NULL. */
+static inline const json_t *field_same(const json_t *object, const char *list, const char *name,
+                                       const json_t *item)
+{
+    return field_find(object, list, name, admin_json_get_number(item, name));
+}
+
 /* Runs the next statement for each element of the array `list` of `object`. */
 #define FIELD_EACH(item, object, list)                                                             \
     for (size_t item##_at = 0;                                                                     \

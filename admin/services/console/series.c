@@ -24,7 +24,7 @@ json_t *admin_series_new(void)
  * counters be compared. */
 static const json_t *same_run(const json_t *before, const json_t *node)
 {
-    const json_t *was = field_find(before, "nodes", "node", admin_json_get_number(node, "node"));
+    const json_t *was = field_same(before, "nodes", "node", node);
     return admin_json_get_truth(was, "answers") && admin_json_get_truth(node, "answers") &&
                    admin_json_get_number(was, "incarnation") ==
                        admin_json_get_number(node, "incarnation") &&

@@ -26,15 +26,10 @@ enum { MOVES_SHOWN_MAX = 64 };
 
 json_t *admin_console_text(const char *text)
 {
-    char *shown = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&shown, &size);
-    TORC_ASSERT(out != NULL);
-    admin_print(out, "%s", text);
-    fclose(out);
+    char *shown = admin_shown(text);
     json_t *json = json_string(shown);
     if (json == NULL) {
-        char *escaped = calloc(4 * size + 1, 1), *end = escaped;
+        char *escaped = calloc(4 * strlen(shown) + 1, 1), *end = escaped;
         TORC_ASSERT(escaped != NULL);
         for (const unsigned char *at = (unsigned char *)shown; *at != '\0'; at++)
             end += snprintf(end, 5, *at < 128 ? "%c" : "\\x%02x", *at);
@@ -52,7 +47,7 @@ static json_t *counter_json(const Torc__Wire__StatusReply *reply, const char *na
 {
     for (size_t i = 0; i < reply->n_counters; i++) {
         if (strcmp(reply->counters[i]->name, name) == 0)
-            return json_integer((json_int_t)reply->counters[i]->value);
+            return admin_json_count(reply->counters[i]->value);
     }
     return json_null();
 }
@@ -62,20 +57,15 @@ static void reply_add(json_t *json, const Torc__Wire__StatusReply *reply)
     static const char *const counters[] = {"requests", "memory_resident", "memory_budget"};
     json_t *commits = json_array();
     for (size_t i = 0; i < reply->n_commit_counts; i++)
-        json_array_append_new(commits, json_integer((json_int_t)reply->commit_counts[i]));
+        json_array_append_new(commits, admin_json_count(reply->commit_counts[i]));
     ADMIN_JSON_SET(json, "commit_counts", commits);
     for (size_t i = 0; i < sizeof(counters) / sizeof(counters[0]); i++)
         ADMIN_JSON_SET(json, counters[i], counter_json(reply, counters[i]));
-    ADMIN_JSON_SET(json, "version", admin_console_text(admin_status_version(reply).text));
-    ADMIN_JSON_SET(json, "commit_us", reply->commit_us);
-    ADMIN_JSON_SET(json, "incarnation", reply->incarnation);
-    ADMIN_JSON_SET(json, "uptime_ms", reply->uptime_ms);
-    ADMIN_JSON_SET(json, "log_bytes", reply->log_bytes);
-    ADMIN_JSON_SET(json, "log_syncs", reply->log_syncs);
-    ADMIN_JSON_SET(json, "disk_free_bytes", reply->disk_free_bytes);
-    ADMIN_JSON_SET(json, "disk_needed_bytes", reply->disk_needed_bytes);
-    ADMIN_JSON_SET(json, "disk_ms", reply->disk_ms);
-    ADMIN_JSON_SET(json, "link_ms", reply->link_ms);
+    ADMIN_JSON_SET(json, "version", admin_console_text(admin_status_version(reply).text),
+                   "commit_us", reply->commit_us, "incarnation", reply->incarnation, "uptime_ms",
+                   reply->uptime_ms, "log_bytes", reply->log_bytes, "log_syncs", reply->log_syncs,
+                   "disk_free_bytes", reply->disk_free_bytes, "disk_needed_bytes",
+                   reply->disk_needed_bytes, "disk_ms", reply->disk_ms, "link_ms", reply->link_ms);
 }
 
 /* Adds from when on the cluster replaces an unreachable node by itself. The leader of shard 0 decides that. */
@@ -93,8 +83,8 @@ static void deadline_add(json_t *json, const struct admin_status *status, uint32
         silent_ms = UNLISTED_MS;
     if (silent_ms == 0 || judge->replace_after_ms == 0)
         return;
-    ADMIN_JSON_SET(json, "replace_after_ms", judge->replace_after_ms);
-    ADMIN_JSON_SET(json, "replace_at_ms", at_ms - silent_ms + judge->replace_after_ms);
+    ADMIN_JSON_SET(json, "replace_after_ms", judge->replace_after_ms, "replace_at_ms",
+                   at_ms - silent_ms + judge->replace_after_ms);
 }
 
 static json_t *node_json(const struct admin_status *status, const struct cluster_map_node *node,
@@ -136,9 +126,8 @@ static json_t *shard_json(const struct admin_view *view, const struct cluster_ma
     json_t *json = ADMIN_JSON(
         "shard", group->id, "starts", admin_redundancy_group_starts(&view->status, group->id),
         "consensus", admin_consensus_name(group->consensus), "leader",
-        leader == NULL ? json_null()
-                       : json_integer(admin_status_leader(&view->status, group->id).node),
-        "keys", size == NULL ? json_null() : json_integer((json_int_t)size->keys), "bytes",
+        admin_json_number(leader != NULL, admin_status_leader(&view->status, group->id).node),
+        "keys", size == NULL ? json_null() : admin_json_count(size->keys), "bytes",
         size == NULL ? json_null() : admin_json_number(size->knows_bytes, size->bytes), "replicas",
         replicas);
     admin_redundancy_json_add(json, &view->status, group->id);
@@ -257,8 +246,7 @@ static void verdict_add(json_t *state, const struct admin_status *status)
             warnings, admin_console_text(json_string_value(json_array_get(verdict.warnings, i))));
     ADMIN_JSON_SET(state, "health", admin_health_name(health->state), "problems", problems,
                    "causes", admin_causes_json(&verdict.causes), "notes", notes, "warnings",
-                   warnings);
-    ADMIN_JSON_SET(state, "problems_left_out", health->left_out);
+                   warnings, "problems_left_out", health->left_out);
     admin_verdict_fini(&verdict);
 }
 

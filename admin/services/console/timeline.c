@@ -102,7 +102,7 @@ static struct admin_text duration(const struct step *step, json_int_t since_ms)
 
 static bool node_answers(const json_t *state, json_int_t id)
 {
-    return admin_json_get_truth(field_find(state, "nodes", "node", id), "answers");
+    return admin_json_get_truth(field_node(state, id), "answers");
 }
 
 /* ---- Problems ---- */
@@ -116,7 +116,7 @@ static void problem_tell(struct step *step, const json_t *problem, bool has_ende
     if (strcmp(code, "group_leaderless") == 0)
         return;
     struct admin_text lasted = duration(step, admin_json_get_number(problem, "since_ms"));
-    const char *host = field_text(field_find(step->state, "nodes", "node", node), "host");
+    const char *host = field_text(field_node(step->state, node), "host");
     if (!has_ended)
         text = admin_text("%s%s%s%s", said, host[0] == '\0' ? "" : ", on machine ", host,
                           step->before == NULL ? " (it began before the console did)" : "");
@@ -156,7 +156,7 @@ static bool may_be_left_out(const json_t *state, const char *code)
 /* A node that falls silent no longer reports its full disk, but the disk is still full. */
 static bool is_hidden(const json_t *state, const json_t *problem)
 {
-    const json_t *node = field_find(state, "nodes", "node", admin_json_get_number(problem, "node"));
+    const json_t *node = field_same(state, "nodes", "node", problem);
     return admin_json_get_truth(problem, "node_answered") && node != NULL &&
            !admin_json_get_truth(node, "answers");
 }
@@ -199,7 +199,7 @@ static void problems_compare(struct step *step)
 static void node_compare(struct step *step, const json_t *node)
 {
     json_int_t id = admin_json_get_number(node, "node");
-    const json_t *was = field_find(step->before, "nodes", "node", id);
+    const json_t *was = field_node(step->before, id);
     const char *state = field_text(node, "state");
     if (was == NULL) {
         tell(step, member_change, NULL, "node %lld has joined the cluster, at %s", id,
@@ -233,7 +233,7 @@ static void nodes_compare(struct step *step)
     FIELD_EACH (node, step->state, "nodes")
         node_compare(step, node);
     FIELD_EACH (node, step->before, "nodes") {
-        if (field_find(step->state, "nodes", "node", admin_json_get_number(node, "node")) == NULL)
+        if (field_same(step->state, "nodes", "node", node) == NULL)
             tell(step, member_change, NULL, "node %lld has left the cluster",
                  admin_json_get_number(node, "node"));
     }
@@ -244,8 +244,8 @@ static void nodes_compare(struct step *step)
 /* Decisions from before the first state are no news. */
 static bool is_new_decision(const struct step *step, const json_t *decision)
 {
-    return step->before != NULL && field_find(step->before, "decisions", "number",
-                                              admin_json_get_number(decision, "number")) == NULL;
+    return step->before != NULL &&
+           field_same(step->before, "decisions", "number", decision) == NULL;
 }
 
 static void decisions_compare(struct step *step)
@@ -330,10 +330,9 @@ static void replacement_tell(struct step *step, const json_t *shard, const json_
 {
     enum { LOOK_MS = 3000 }; /* One look may get the map so much later than the nodes' status. */
     json_int_t id = admin_json_get_number(was, "node");
-    const json_t *node = field_find(step->state, "nodes", "node", id);
-    const json_t *timed = admin_json_get_number(node, "replace_at_ms") != 0
-                              ? node
-                              : field_find(step->before, "nodes", "node", id);
+    const json_t *node = field_node(step->state, id);
+    const json_t *timed =
+        admin_json_get_number(node, "replace_at_ms") != 0 ? node : field_node(step->before, id);
     const json_t *order = json_object_get(step->state, "order");
     json_int_t due_ms = admin_json_get_number(timed, "replace_at_ms");
     if (strcmp(field_text(node, "state"), "active") != 0)
@@ -369,16 +368,14 @@ static void replicas_compare(struct step *step, const json_t *was, const json_t 
 {
     const json_t *replica;
     FIELD_EACH (replica, was, "replicas") { /* A small replica is replaced between two states. */
-        const json_t *now =
-            field_find(shard, "replicas", "replica", admin_json_get_number(replica, "replica"));
+        const json_t *now = field_same(shard, "replicas", "replica", replica);
         if (!admin_json_get_truth(replica, "leaves") &&
             (now == NULL || admin_json_get_truth(now, "leaves")))
             replacement_tell(step, shard, replica, now);
     }
     FIELD_EACH (replica, shard, "replicas") {
         json_int_t node = admin_json_get_number(replica, "node");
-        const json_t *old =
-            field_find(was, "replicas", "replica", admin_json_get_number(replica, "replica"));
+        const json_t *old = field_same(was, "replicas", "replica", replica);
         if (old == NULL)
             tell(step, replica_change, shard, "node %lld gets a new replica of " SHARDS, node);
         if (admin_json_get_truth(replica, "votes") && !admin_json_get_truth(old, "votes"))
@@ -386,8 +383,7 @@ static void replicas_compare(struct step *step, const json_t *was, const json_t 
                  node);
     }
     FIELD_EACH (replica, was, "replicas") {
-        if (field_find(shard, "replicas", "replica", admin_json_get_number(replica, "replica")) ==
-            NULL)
+        if (field_same(shard, "replicas", "replica", replica) == NULL)
             tell(step, replica_change, shard, "the %sreplica on node %lld was removed from " SHARDS,
                  node_answers(step->state, admin_json_get_number(replica, "node")) ? "old " : "",
                  admin_json_get_number(replica, "node"));

@@ -507,8 +507,8 @@ bool loader_aim(struct admin_loader *loader, const struct admin_loader_input *in
                                             .users = input->keeps_users ? 0 : base_hash(users) | 1,
                                             .keeps_users = input->keeps_users};
     memcpy(ret_position->source.bytes, state->head.cluster, WIRE_ID_SIZE);
-    snprintf(ret_position->archive, sizeof(ret_position->archive), "%s", input->archive_name);
-    snprintf(ret_position->spool, sizeof(ret_position->spool), "%s", input->spool_name);
+    ADMIN_STORE(ret_position->archive, "%s", input->archive_name);
+    ADMIN_STORE(ret_position->spool, "%s", input->spool_name);
     admin_saved_settings_of_point(state, &loader->settings);
     if (!settings_copy(loader))
         return false;

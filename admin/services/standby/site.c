@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -304,10 +305,8 @@ bool admin_site_open_archive(struct admin_site *site, const char *name)
 {
     archive_close(site);
     ADMIN_STORE(site->archive_name, "%s", name != NULL ? name : site->standby->position.archive);
-    if (site->archive_name[0] == '\0') {
-        ADMIN_STORE(site->archive_failure, "the standby has not followed an archive");
-        return false;
-    }
+    if (site->archive_name[0] == '\0')
+        return ADMIN_FAIL_INTO(site->archive_failure, "the standby has not followed an archive");
     site->archive =
         admin_objects_open(site->archive_name, false /* may_create */, site->archive_failure);
     if (site->archive == NULL)
@@ -334,28 +333,20 @@ bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_h
     site->asked_ms = 0;
     if (status == TORC_OK)
         return true;
-    site->archive_failure[0] = '\0';
     if (is_late)
-        ADMIN_APPEND(site->archive_failure, "%s has given no useful answer within %d s",
-                     site->archive_name, ARCHIVE_PATIENCE_MS / 1000);
+        ADMIN_STORE(site->archive_failure, "%s has given no useful answer within %d s",
+                    site->archive_name, ARCHIVE_PATIENCE_MS / 1000);
     else
-        ADMIN_APPEND(site->archive_failure, "%s", admin_history_reader_failure(reader));
+        ADMIN_STORE(site->archive_failure, "%s", admin_history_reader_failure(reader));
     archive_close(site);
     return false;
-}
-
-static const char *variable(const char *name)
-{
-    const char *value = getenv(name);
-    return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
 /* The spool has clients' data, and its parent may be open to all users. */
 static const char *spool_parent(const char *dir)
 {
-    dir = dir != NULL ? dir : variable("STATE_DIRECTORY");
-    dir = dir != NULL ? dir : variable("TMPDIR");
-    return dir != NULL ? dir : "/var/tmp";
+    const char *state = getenv("STATE_DIRECTORY");
+    return dir != NULL ? dir : state != NULL && state[0] != '\0' ? state : admin_temp_dir();
 }
 
 int admin_site_check_spool(const char *dir)

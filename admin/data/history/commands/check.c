@@ -1,6 +1,7 @@
 /*
  * The command `history check`.
  */
+#include "admin/cli/directory.h"
 #include "admin/data/history/check/check.h"
 
 #include <errno.h>
@@ -225,7 +226,7 @@ static const struct admin_usage usage = {
 int admin_history_check_main(int argc, char **argv)
 {
     struct run run = {.json = false};
-    struct admin_workspace space = {base_allocator_system(), admin_history_temp_dir(),
+    struct admin_workspace space = {base_allocator_system(), admin_temp_dir(),
                                     ADMIN_HISTORY_SORT_MEMORY};
     const char *since_text = NULL, *cluster;
     bool is_quick = false;

@@ -11,13 +11,6 @@
 
 enum { LOSSES_SHOWN_MAX = 1000, LOSS_SIZE_SHOWN_MAX = 500 };
 
-/* /tmp is often kept in memory. */
-const char *admin_history_temp_dir(void)
-{
-    const char *dir = getenv("TMPDIR");
-    return dir != NULL && dir[0] != '\0' ? dir : "/var/tmp";
-}
-
 static bool size_add(void *context, uint64_t number, const struct admin_history_summary *summary)
 {
     (void)number;

@@ -7,9 +7,6 @@
 #include "admin/data/backup/commands.h"
 #include "admin/data/history/commands/source.h"
 
-/* Returns the directory for temporary files if no option names one. */
-const char *admin_history_temp_dir(void);
-
 struct admin_history_copying {
     const char *dir, *temp_dir;
     bool is_partial; /* Damaged and missing objects cost only the keys that need them. */

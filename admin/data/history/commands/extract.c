@@ -3,6 +3,7 @@
  */
 #include <inttypes.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/text.h"
@@ -78,7 +79,7 @@ int admin_history_extract_main(int argc, char **argv)
         return 2;
     const char *dir = argv[2];
     if (temp_dir == NULL)
-        temp_dir = admin_objects_is_remote(dir) ? admin_history_temp_dir() : dir;
+        temp_dir = admin_objects_is_remote(dir) ? admin_temp_dir() : dir;
     const struct admin_history_copying how = {dir, temp_dir, is_partial, json_object()};
     code = admin_history_source_open(&source, argv[1], false /* may_be_empty */);
     if (code == 0)

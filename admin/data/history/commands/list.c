@@ -167,13 +167,11 @@ static struct admin_history_point_text text_of(const struct admin_history_summar
 
 static void end_print(const char *label, uint64_t number, uint64_t time_ms)
 {
-    struct admin_text age;
     uint64_t now_ms = admin_unix_ms(),
              age_ms = now_ms > time_ms ? now_ms - time_ms : time_ms - now_ms;
-    if (age_ms < 2 * (uint64_t)DAY_MS)
-        age = admin_duration(age_ms);
-    else
-        age = admin_text("%.1f days", (double)age_ms / DAY_MS);
+    const struct admin_text age = age_ms < 2 * (uint64_t)DAY_MS
+                                      ? admin_duration(age_ms)
+                                      : admin_text("%.1f days", (double)age_ms / DAY_MS);
     printf("  %s %s, %s %s\n", label, admin_history_point_text(number, time_ms).text, age.text,
            now_ms >= time_ms ? "ago" : "ahead of this machine's clock");
 }
@@ -368,12 +366,9 @@ static json_t *period_json(const struct listing *list, const struct admin_histor
             ? json_of(last)
             : ADMIN_JSON("from", admin_history_point_json(period->first, period->first_ms), "to",
                          json_of(last));
-    json_t *counts = ADMIN_JSON("complete", json_boolean(period->incomplete_points == 0), "keys",
-                                last->keys, "written_keys", last->changed_keys - last->deleted_keys,
-                                "deleted_keys", last->deleted_keys, "bytes", last->changes_size);
-    json_object_update(json, counts);
-    json_decref(counts);
-    return json;
+    return ADMIN_JSON_SET(json, "complete", json_boolean(period->incomplete_points == 0), "keys",
+                          last->keys, "written_keys", last->changed_keys - last->deleted_keys,
+                          "deleted_keys", last->deleted_keys, "bytes", last->changes_size);
 }
 
 static json_t *overview_json(const struct listing *list)

@@ -3,6 +3,7 @@
  */
 #include <inttypes.h>
 
+#include "admin/cli/directory.h"
 #include "admin/data/backup/commands.h"
 #include "admin/cli/report.h"
 #include "admin/data/history/commands/commands.h"
@@ -38,7 +39,7 @@ static int archive_open(const struct admin_point_wish *wish)
     run.is_partial = wish->is_partial;
     if (admin_history_at_read(wish->at, wish->point, &run.moment) != 0 ||
         !admin_scratch_make(&run.scratch,
-                            wish->temp_dir != NULL ? wish->temp_dir : admin_history_temp_dir()))
+                            wish->temp_dir != NULL ? wish->temp_dir : admin_temp_dir()))
         return 2;
     return admin_history_source_open(&run.source, wish->location, false /* may_be_empty */);
 }

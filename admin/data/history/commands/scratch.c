@@ -26,9 +26,9 @@
 
 static bool fail(const char *parent)
 {
-    admin_fail("%s cannot take a temporary copy: %s. --temp-dir names another directory", parent,
-               strerror(errno));
-    return false;
+    return admin_fail_false(
+        "%s cannot take a temporary copy: %s. --temp-dir names another directory", parent,
+        strerror(errno));
 }
 
 bool admin_scratch_make(struct admin_scratch *scratch, const char *parent)

@@ -183,7 +183,7 @@ static struct admin_history_point_text moment_text(const struct admin_history_mo
     if (moment->kind == ADMIN_MOMENT_TIME)
         ADMIN_STORE(text.text, "%s", admin_history_time_text(moment->time_ms).text);
     if (moment->kind == ADMIN_MOMENT_POINT)
-        snprintf(text.text, sizeof(text.text), "point %" PRIu64, moment->point);
+        ADMIN_STORE(text.text, "point %" PRIu64, moment->point);
     return text;
 }
 

@@ -110,11 +110,11 @@ static bool vnodes_pass(struct merge *merge, size_t vnode)
         if (merge->how.is_inconsistent != NULL)
             *merge->how.is_inconsistent = true;
         admin_progress_break(&merge->progress);
-        admin_fail("the archive is inconsistent: vnode %" PRIu32 " had %" PRIu64
-                   " rows at point %" PRIu64 ", but its image and changes give %" PRIu64
-                   ". Choose a point with other images; `history check` tells which are good",
-                   merge->vnode, rows, merge->state->head.number, merge->rows);
-        return false;
+        return admin_fail_false(
+            "the archive is inconsistent: vnode %" PRIu32 " had %" PRIu64 " rows at point %" PRIu64
+            ", but its image and changes give %" PRIu64
+            ". Choose a point with other images; `history check` tells which are good",
+            merge->vnode, rows, merge->state->head.number, merge->rows);
     }
     return true;
 }

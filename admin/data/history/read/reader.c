@@ -54,7 +54,7 @@ enum torc_status admin_reader_blame(struct admin_history_reader *reader, enum to
 
 enum torc_status admin_reader_store_failed(struct admin_history_reader *reader, const char *failure)
 {
-    snprintf(reader->failure, sizeof(reader->failure), "%s", failure);
+    ADMIN_STORE(reader->failure, "%s", failure);
     return TORC_IO;
 }
 

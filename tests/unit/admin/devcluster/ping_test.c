@@ -16,8 +16,13 @@ static void *answer_once(void *context)
 {
     char bytes[64];
     int fd = accept(listen_fd, NULL, NULL);
-    if (read(fd, bytes, sizeof(bytes)) > 0 && context != NULL)
-        (void)!write(fd, context, strlen(context));
+    for (const char *line = context; read(fd, bytes, sizeof(bytes)) > 0 && line != NULL;) {
+        size_t size = strcspn(line, "\n");
+        (void)!write(fd, line, size + (line[size] != '\0'));
+        if (line[size] == '\0' || line[size + 1] == '\0')
+            break;
+        line += size + 1;
+    }
     close(fd);
     return NULL;
 }
@@ -40,8 +45,9 @@ static bool ping_answered_with(const char *text)
 
 Test(ping, hears_a_pong_or_a_standby_and_nothing_else)
 {
-    cr_assert(ping_answered_with("-LOADING this cluster is a standby, and serves no clients\r\n"));
+    cr_assert(ping_answered_with("-LOADING this cluster is a standby\r\n*2\r\n"));
     cr_assert_not(ping_answered_with("-LOADING the access key is not admitted yet\r\n"));
+    cr_assert_not(ping_answered_with("-LOADING no users yet\r\n-LOADING no users yet\r\n"));
     cr_assert(ping_answered_with("+PONG\r\n"));
     cr_assert_not(ping_answered_with("-ERR max number of clients reached\r\n"));
     cr_assert_not(ping_answered_with("+OK\r\n"));

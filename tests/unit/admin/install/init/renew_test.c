@@ -129,7 +129,8 @@ static enum admin_renew_outcome renew(void)
 
 static int init(void)
 {
-    return admin_init_send(&spec, admin_now_ms() + WAIT_MS, NULL, NULL, reason, sizeof(reason));
+    return admin_init_send(&spec, &(struct admin_sending){.deadline_ms = admin_now_ms() + WAIT_MS},
+                           reason, sizeof(reason));
 }
 
 /* A node without a map has nothing to give up. After a node has given its map up, it is as if just

@@ -20,9 +20,16 @@ Test(send, no_answer_is_an_error_that_names_the_node)
     char reason[512];
     spec.nodes[0] =
         (struct cluster_map_node){.id = 7, .storage = {{7}}, .address = "tcp://127.0.0.1:1"};
-    cr_assert_eq(admin_init_send(&spec, admin_now_ms(), NULL, NULL, reason, sizeof(reason)), 1);
+    cr_assert_eq((admin_init_send(&spec, &(struct admin_sending){.deadline_ms = admin_now_ms()},
+                                  reason, sizeof(reason))),
+                 1);
     cr_assert_str_eq(reason, "node 7 at tcp://127.0.0.1:1: does not answer");
     uint64_t deadline_ms = admin_now_ms() + 60000;
-    cr_assert_eq(admin_init_send(&spec, deadline_ms, always, &asked, reason, sizeof(reason)), 1);
+    cr_assert_eq(
+        (admin_init_send(
+            &spec,
+            &(struct admin_sending){.deadline_ms = deadline_ms, .stop = always, .context = &asked},
+            reason, sizeof(reason))),
+        1);
     cr_assert_eq(asked, 1);
 }

@@ -1,0 +1,25 @@
+/*
+ * admin/cli/directory -- keeps two commands out of one directory, and finds room for temporary files.
+ */
+#ifndef TORC_ADMIN_CLI_DIRECTORY_H
+#define TORC_ADMIN_CLI_DIRECTORY_H
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/file.h>
+
+/* Locks the file or directory until `fd` is closed. False: another process has the lock. Some network file systems
+ * have no locks for directories, so any other failure counts as success. */
+static inline bool admin_lock(int fd)
+{
+    return flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK;
+}
+
+/* Returns TMPDIR, or else /var/tmp, since /tmp is often kept in memory. */
+static inline const char *admin_temp_dir(void)
+{
+    const char *dir = getenv("TMPDIR");
+    return dir != NULL && dir[0] != '\0' ? dir : "/var/tmp";
+}
+
+#endif /* TORC_ADMIN_CLI_DIRECTORY_H */

@@ -7,7 +7,7 @@ cc_binary(
     deps = [
         "//admin/cli",
         "//admin/client",
-        "//admin/data/cut",
-        "//admin/data/cut:instant",
+        "//admin/client/cut",
+        "//admin/client/cut:instant",
     ],
 )

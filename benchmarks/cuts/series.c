@@ -4,8 +4,8 @@
 
 #include "admin/cli/json.h"
 #include "admin/client/view.h"
-#include "admin/data/cut/budget.h"
-#include "admin/data/cut/cut.h"
+#include "admin/client/cut/budget.h"
+#include "admin/client/cut/cut.h"
 
 static void series_take(struct admin_cut *cut, uint64_t interval_ms, uint64_t seconds)
 {

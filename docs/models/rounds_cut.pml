@@ -1,5 +1,5 @@
 /*
- * rounds_cut.pml -- a backup or a point of a history has each round whole or not at all (admin/data/cut/README.md).
+ * rounds_cut.pml -- a backup or a point of a history has each round whole or not at all (admin/client/cut/README.md).
  *
  * Two rounds write to shards 0 and 1, and shard 0 or 2 orders each. A client writes to shard 0, and then to shard 1.
  * The tool takes the views of the three shards in any order. They count unless one of them has a part whose round is

@@ -176,7 +176,7 @@ cc_library(
     hdrs = ["descriptors.h"],
     visibility = [
         "//admin/client:__pkg__",
-        "//admin/data/cut:__pkg__",
+        "//admin/client/cut:__pkg__",
         "//router/driver:__pkg__",
         "//shard/driver:__pkg__",
         "//tests:__subpackages__",

@@ -9,7 +9,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         "//admin/data/backup:__pkg__",
-        "//admin/data/cut:__pkg__",
+        "//admin/client/cut:__pkg__",
         "//admin/data/history:__subpackages__",
         "//admin/services/record:__pkg__",
         "//benchmarks:__subpackages__",

@@ -226,7 +226,7 @@ cc_library(
     linkopts = ["-Wl,--wrap=" + name for name in WRAPPED_FOR_OLD_LOGS],
     deps = [
         "//admin/change/recover:run",
-        "//admin/data/cut:reader",
+        "//admin/client/cut:reader",
         "//admin/data/history/read",
         "//admin/data/objects",
         "//admin/services/record:core",

@@ -1,7 +1,7 @@
 /*
  * `points`: each complete point, as the archive's reader gives it, has exactly the keys and pages that clients could
  * read at its cut. Otherwise a restore loses a write, or has half a transaction. The same holds for the rows
- * that a backup reads. admin/services/record and admin/data/cut keep this rule.
+ * that a backup reads. admin/services/record and admin/client/cut keep this rule.
  *
  * The checker uses neither the nodes' views nor their journals. At the moment in which a recorder releases the nodes, it
  * copies the newest rows of all leaders, and makes the changes of transactions that are committed but not yet applied.

@@ -1,5 +1,5 @@
 /* Takes and reads cuts as `torc-admin backup` does, one after the other, beside the recorders. */
-#include "admin/data/cut/walk.h"
+#include "admin/client/cut/walk.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/recording.h"
 #include "tests/sim/sim.h"

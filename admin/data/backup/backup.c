@@ -22,7 +22,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
-#include "admin/data/cut/cut.h"
+#include "admin/client/cut/cut.h"
 #include "admin/data/objects/open.h"
 #include "lib/base/log_journal.h"
 #include "ring/cluster/settings.h"

@@ -26,7 +26,7 @@ struct
     uint8_t key[BASE_KEY_HEAD_SIZE + UINT16_MAX];
 };
 
-/* Takes each row, in the order of admin/data/cut/walk.h or of an archive. It keeps pages, marks of flushes and the table
+/* Takes each row, in the order of admin/client/cut/walk.h or of an archive. It keeps pages, marks of flushes and the table
  * of databases. *ret_is_key: the row is none of these, and no flushed key, so it is for admin_extract_key. */
 bool admin_extract_row(struct admin_extracted_keys *keys, uint32_t vnode,
                        const struct move_row *row, bool *ret_is_key);

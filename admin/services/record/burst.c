@@ -1,6 +1,6 @@
 #include "admin/services/record/burst.h"
 
-#include "admin/data/cut/scan.h"
+#include "admin/client/cut/scan.h"
 #include "admin/services/record/upload.h"
 #include "lib/base/assert.h"
 

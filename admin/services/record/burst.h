@@ -5,7 +5,7 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_BURST_H
 #define TORC_ADMIN_SERVICES_RECORD_BURST_H
 
-#include "admin/data/cut/snapshot.h"
+#include "admin/client/cut/snapshot.h"
 #include "admin/services/record/context.h"
 
 struct recorder_burst; /* Opaque. */

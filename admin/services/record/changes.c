@@ -1,6 +1,6 @@
 #include "admin/services/record/changes.h"
 
-#include "admin/data/cut/overlay.h"
+#include "admin/client/cut/overlay.h"
 #include "admin/services/record/changes_int.h"
 #include "ring/token.h"
 

@@ -7,7 +7,7 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_CHANGES_INT_H
 #define TORC_ADMIN_SERVICES_RECORD_CHANGES_INT_H
 
-#include "admin/data/cut/values.h"
+#include "admin/client/cut/values.h"
 #include "admin/services/record/changes.h"
 #include "admin/services/record/names.h"
 #include "admin/services/record/upload.h"

@@ -4,7 +4,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
-#include "admin/data/cut/budget.h"
+#include "admin/client/cut/budget.h"
 #include "admin/data/history/check/scrub.h"
 #include "admin/data/objects/open.h"
 #include "admin/data/history/prune/retention.h"

@@ -7,7 +7,7 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_CONTEXT_H
 #define TORC_ADMIN_SERVICES_RECORD_CONTEXT_H
 
-#include "admin/data/cut/client.h"
+#include "admin/client/cut/client.h"
 #include "admin/services/record/recorder.h"
 
 struct recorder_job {

@@ -8,7 +8,7 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_NAMES_H
 #define TORC_ADMIN_SERVICES_RECORD_NAMES_H
 
-#include "admin/data/cut/snapshot.h"
+#include "admin/client/cut/snapshot.h"
 #include "lib/base/hash_table.h"
 
 struct recorder_name {

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "admin/data/cut/budget.h"
+#include "admin/client/cut/budget.h"
 #include "admin/data/points/settings.h"
 #include "admin/services/record/changes.h"
 #include "admin/services/record/claim.h"

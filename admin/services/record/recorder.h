@@ -7,7 +7,7 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_RECORDER_H
 #define TORC_ADMIN_SERVICES_RECORD_RECORDER_H
 
-#include "admin/data/cut/client.h"
+#include "admin/client/cut/client.h"
 #include "admin/data/history/check/finding.h"
 #include "admin/data/points/names.h"
 #include "admin/data/points/point.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "admin/cli/report.h"
-#include "admin/data/cut/cut.h"
+#include "admin/client/cut/cut.h"
 #include "admin/data/history/read/reader.h"
 #include "admin/data/objects/open.h"
 #include "admin/services/frame/log.h"

@@ -4,7 +4,7 @@
 #include <time.h>
 
 #include "admin/cli/report.h"
-#include "admin/data/cut/cut.h"
+#include "admin/client/cut/cut.h"
 #include "admin/data/history/check/scrub.h"
 #include "admin/data/history/prune/prune.h"
 #include "admin/services/frame/log.h"

@@ -4,7 +4,7 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_UPLOAD_H
 #define TORC_ADMIN_SERVICES_RECORD_UPLOAD_H
 
-#include "admin/data/cut/values.h"
+#include "admin/client/cut/values.h"
 #include "admin/services/record/context.h"
 
 enum { RECORDER_UPLOAD_JOBS_MAX = 4 };

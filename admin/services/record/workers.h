@@ -4,7 +4,7 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_WORKERS_H
 #define TORC_ADMIN_SERVICES_RECORD_WORKERS_H
 
-#include "admin/data/cut/lines.h"
+#include "admin/client/cut/lines.h"
 #include "admin/services/record/recorder.h"
 
 struct recorder_workers; /* Opaque. */

@@ -73,7 +73,7 @@ cc_library(
         "//admin/configure/settings",
         "//admin/configure/trust",
         "//admin/data/backup",
-        "//admin/data/cut",
+        "//admin/client/cut",
         "//admin/data/history/extract",
         "//admin/data/history/prune",
         "//admin/data/history/time",

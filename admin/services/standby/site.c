@@ -16,7 +16,7 @@
 #include "admin/configure/trust/sites.h"
 #include "admin/configure/trust/trust.h"
 #include "admin/data/backup/users.h"
-#include "admin/data/cut/lines.h"
+#include "admin/client/cut/lines.h"
 #include "admin/data/history/time/times.h"
 #include "admin/data/objects/open.h"
 #include "admin/services/frame/nodes.h"

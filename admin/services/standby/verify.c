@@ -6,7 +6,7 @@
 #include "admin/cli/interrupt.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
-#include "admin/data/cut/cut.h"
+#include "admin/client/cut/cut.h"
 #include "admin/data/history/extract/merge.h"
 #include "admin/services/standby/commands.h"
 #include "admin/services/standby/site.h"

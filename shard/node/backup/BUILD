@@ -8,7 +8,7 @@ cc_library(
     hdrs = ["steps.h"],
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//admin/data/cut:__pkg__",
+        "//admin/client/cut:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -1,5 +1,5 @@
 /*
- * Keeps views of the store for backups, and sends their rows. admin/data/cut/README.md has the protocol.
+ * Keeps views of the store for backups, and sends their rows. admin/client/cut/README.md has the protocol.
  */
 #include "shard/node/backup/backups.h"
 

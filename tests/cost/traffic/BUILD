@@ -63,7 +63,7 @@ cc_library(
     hdrs = ["cuts.h"],
     deps = [
         ":cluster",
-        "//admin/data/cut:instant",
+        "//admin/client/cut:instant",
         "//lib/base",
     ],
 )
@@ -76,7 +76,7 @@ cc_binary(
     deps = [
         ":cluster",
         ":measure_cuts",
-        "//admin/data/cut:instant",
+        "//admin/client/cut:instant",
     ],
 )
 

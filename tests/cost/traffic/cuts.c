@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "admin/data/cut/budget.h"
+#include "admin/client/cut/budget.h"
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
 #include "tests/cost/traffic/cluster.h"

@@ -1,7 +1,7 @@
 /*
  * tests/cost/traffic/cuts -- a series of cuts beside clients that write at a fixed rate, in a simulated cluster.
  *
- * It runs the real admin/data/cut/instant and admin/data/cut/budget. Work takes no time there, so it shows what the rounds of
+ * It runs the real admin/client/cut/instant and admin/client/cut/budget. Work takes no time there, so it shows what the rounds of
  * the protocol cost, and what a slow node does to the budget.
  */
 #ifndef TORC_TESTS_COST_TRAFFIC_CUTS_H

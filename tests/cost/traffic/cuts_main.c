@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/data/cut/budget.h"
+#include "admin/client/cut/budget.h"
 #include "tests/cost/traffic/cluster.h"
 #include "tests/cost/traffic/cuts.h"
 

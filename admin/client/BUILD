@@ -6,10 +6,12 @@ cc_library(
     srcs = [
         "leader.c",
         "reports.c",
+        "requests.c",
     ],
     hdrs = [
         "leader.h",
         "reports.h",
+        "requests.h",
     ],
     visibility = [
         "//admin:__subpackages__",
@@ -19,6 +21,7 @@ cc_library(
         "//lib/base",
         "//lib/monitor",
         "//lib/monitor:clients",
+        "//lib/wire:body",
         "//lib/wire:proto",
         "//lib/wire:routers",
         "//ring/cluster:map",
@@ -33,6 +36,7 @@ cc_library(
         exclude = [
             "leader.c",
             "reports.c",
+            "requests.c",
         ],
     ),
     hdrs = glob(
@@ -40,6 +44,7 @@ cc_library(
         exclude = [
             "leader.h",
             "reports.h",
+            "requests.h",
         ],
     ),
     visibility = [

@@ -312,6 +312,17 @@ struct admin_change admin_change_index(const struct wire_index *index, bool remo
                  .removes = removes);
 }
 
+struct admin_change admin_change_keyspace_events(uint32_t classes)
+{
+    return NAMED(SET_KEYSPACE_EVENTS, SetKeyspaceEvents, set_keyspace_events, .classes = classes);
+}
+
+struct admin_change admin_change_end_history(const struct cluster_map_settings *settings)
+{
+    return NAMED(SET_HISTORY, SetHistory, set_history, .id = settings->history.id, .ends = true,
+                 .settings_version = settings->version);
+}
+
 struct admin_change admin_change_config(const struct admin_config_edit *edits, size_t count,
                                         uint64_t version)
 {

@@ -16,7 +16,6 @@ cc_library(
         "//admin/cli",
         "//admin/client",
         "//admin/configure/access:admission",
-        "//admin/configure/access:record",
         "//admin/configure/settings",
         "//admin/devcluster/data",
         "//admin/inspect/status",

@@ -138,14 +138,15 @@ int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms)
 static bool has_foreign_node(const struct admin_dev *dev, const struct admin_status *status)
 {
     for (size_t i = 0; i < dev->node_count; i++) {
-        const Torc__Wire__StatusReply *reply = NULL;
+        const struct admin_node_report *report = NULL;
         for (size_t j = 0; j < status->count; j++) {
             if (strcmp(status->nodes[j].address, admin_dev_address(dev, i).text) == 0)
-                reply = status->nodes[j].reply;
+                report = status->nodes[j].report;
         }
-        if (reply == NULL)
+        if (report == NULL)
             continue;
-        struct admin_text storage = admin_id_text(reply->storage.data, reply->storage.len);
+        struct admin_text storage =
+            admin_id_text(report->storage.bytes, report->has_storage ? WIRE_ID_SIZE : 0);
         if (strcmp(storage.text, dev->storage[i]) == 0)
             continue;
         admin_fail("%s holds the data of another node: its storage id is %s, expected is %s; put "
@@ -235,8 +236,8 @@ static int level_raise(const struct admin_status *status, uint64_t deadline_ms,
     for (size_t i = 0; i < map->node_count && options.without_count < ADMIN_UPGRADE_WITHOUT_MAX;
          i++) {
         const uint32_t id = map->nodes[i].id;
-        const Torc__Wire__StatusReply *reply = admin_status_reply(status, id);
-        if (!is_needed(map, id) || (reply != NULL && reply->trouble[0] != '\0'))
+        const struct admin_node_report *report = admin_status_report(status, id);
+        if (!is_needed(map, id) || (report != NULL && report->trouble[0] != '\0'))
             options.without[options.without_count++] = id;
     }
     const struct admin_upgrade_plan plan = admin_upgrade_judge(status, &options, text, FLAW_SIZE);
@@ -355,7 +356,7 @@ int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t d
             answers = router_answers(dev);
         } else {
             admin_status_gather(target, &status);
-            answers = status.nodes[0].reply != NULL;
+            answers = status.nodes[0].report != NULL;
             admin_status_free(&status);
         }
         if (answers)

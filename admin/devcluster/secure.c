@@ -5,11 +5,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/client/access.h"
 #include "admin/client/map.h"
 #include "lib/base/slice.h"
 #include "router/acl/user.h"
 #include "admin/configure/access/admission.h"
-#include "admin/configure/access/record.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
 #include "admin/install/cluster/files.h"
@@ -114,7 +114,7 @@ static int admit(struct admin_admission *plan, const struct admin_dev *dev,
                  const struct cluster_map *map)
 {
     static struct admin_access_survey survey;
-    char text[ADMIN_PLACE_TEXT_SIZE], password[ADMIN_PASSWORD_SIZE];
+    char password[ADMIN_PASSWORD_SIZE];
     uint64_t version;
     bool password_is_new = !password_read(dev, password);
     if (password_is_new)
@@ -124,10 +124,11 @@ static int admit(struct admin_admission *plan, const struct admin_dev *dev,
         code = plan_key(plan, dev, ACCESS_ROLE_ADMIN);
     if (code == 0 && (password_is_new || default_is_open(plan->record)))
         code = admin_admission_set_password(plan, password);
-    if (code != 0 || plan->change.n_add_keys + plan->change.n_set_users == 0)
+    if (code != 0 || plan->edit.add_count + plan->edit.set_count == 0)
         return code;
-    if (admin_access_change(map, &plan->change, text, &version) != TORC_OK)
-        return admin_fail("the router's key and the password cannot be stored: %s", text);
+    const struct admin_outcome outcome = admin_access_send(map, plan->edit, &version);
+    if (outcome.status != TORC_OK)
+        return admin_fail("the router's key and the password cannot be stored: %s", outcome.text);
     (void)admin_access_await(map, version, &survey); /* A late node refuses the router meanwhile. */
     admin_access_survey_fini(&survey);
     return password_is_new ? password_write(dev, password) : 0;

@@ -163,22 +163,21 @@ static void suspend(struct sim *sim, struct recorder *recorder)
     recorder->stands_until_us = sim->now_us + sim->next_delay_us;
 }
 
-static bool send(void *context, const struct cluster_map_node *node, enum wire_type type,
-                 const ProtobufCMessage *body)
+static bool send(void *context, const struct cluster_map_node *node, struct admin_message message)
 {
     struct recorder *recorder = context;
     struct sim *sim = recorder->sim;
-    const Torc__Wire__Backup *backup = (const Torc__Wire__Backup *)body;
-    if (type == WIRE_TYPE_BACKUP && backup->step == TORC__WIRE__BACKUP__STEP__RELEASE &&
+    const Torc__Wire__Backup *backup = (const Torc__Wire__Backup *)message.body;
+    if (message.type == WIRE_TYPE_BACKUP && backup->step == TORC__WIRE__BACKUP__STEP__RELEASE &&
         backup->cut != recorder->released_cut) {
         recorder->released_cut = backup->cut;
         check_points_cut(sim->recording->points, backup->cut, sim->recording->journal_size);
     }
     if (sim->hosts[node->id - 1].node == NULL)
         return false;
-    if (type == WIRE_TYPE_BACKUP && backup->step == TORC__WIRE__BACKUP__STEP__HOLD)
+    if (message.type == WIRE_TYPE_BACKUP && backup->step == TORC__WIRE__BACKUP__STEP__HOLD)
         suspend(sim, recorder);
-    map_tool_send_as(sim, recorder->life, node->id - 1, type, body);
+    map_tool_send_as(sim, recorder->life, node->id - 1, message.type, message.body);
     return true;
 }
 

@@ -17,18 +17,17 @@ struct sim_backup {
     struct cut_walk walk;
 };
 
-static bool send(void *context, const struct cluster_map_node *node, enum wire_type type,
-                 const ProtobufCMessage *body)
+static bool send(void *context, const struct cluster_map_node *node, struct admin_message message)
 {
     struct sim_backup *backup = context;
-    if (type == WIRE_TYPE_BACKUP && backup->released_cut != backup->cut &&
-        ((const Torc__Wire__Backup *)body)->step == TORC__WIRE__BACKUP__STEP__RELEASE) {
+    if (message.type == WIRE_TYPE_BACKUP && backup->released_cut != backup->cut &&
+        ((const Torc__Wire__Backup *)message.body)->step == TORC__WIRE__BACKUP__STEP__RELEASE) {
         backup->released_cut = backup->cut;
         check_points_cut(backup->points, backup->cut, backup->journal_size);
     }
     if (backup->sim->hosts[node->id - 1].node == NULL)
         return false;
-    map_tool_send_as(backup->sim, RECORDING_BACKUP_LIFE, node->id - 1, type, body);
+    map_tool_send_as(backup->sim, RECORDING_BACKUP_LIFE, node->id - 1, message.type, message.body);
     return true;
 }
 
@@ -102,11 +101,8 @@ uint64_t recording_backup_step(struct sim_backup *backup, bool may_begin)
 void recording_backup_receive(struct sim_backup *backup, const struct wire_envelope *envelope,
                               const ProtobufCMessage *body)
 {
-    const Torc__Wire__Result *result = (const Torc__Wire__Result *)body;
     backup->client.now_us = backup->sim->now_us;
-    if (envelope->type == WIRE_TYPE_BACKUP_REPLY && result->id >= CUT_FIRST_QUESTION)
-        cut_readers_receive(&backup->client, result, envelope->payload);
-    else
+    if (!cut_readers_receive(&backup->client, envelope, body))
         admin_instant_receive(backup->instant, envelope, body, backup->sim->now_us);
 }
 

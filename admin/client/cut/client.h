@@ -32,9 +32,7 @@ enum admin_step cut_fail(struct cut_failure *failure, const char *format, ...)
 
 struct cut_client {
     const struct base_allocator *allocator;
-    /* As for admin/client/cut/instant. */
-    bool (*send)(void *context, const struct cluster_map_node *node, enum wire_type type,
-                 const ProtobufCMessage *body);
+    admin_sender *send;
     void *context;
     const struct cluster_map *map; /* The newest that a cut has seen. */
     uint64_t now_us, due_us;
@@ -60,10 +58,22 @@ static inline void cut_wake_at(struct cut_client *client, uint64_t at_us)
 }
 
 /* False: nothing was sent. */
-bool cut_send(const struct cut_client *client, uint32_t node, enum wire_type type,
-              const ProtobufCMessage *body);
-/* Sends a step whose answer does not matter. */
-void cut_tell(struct cut_client *client, uint32_t node, Torc__Wire__Backup *step);
+bool cut_send(const struct cut_client *client, uint32_t node, struct admin_message message);
+
+/* ---- The recorder's messages. It repeats them if they are lost. ---- */
+
+/* Gives the report to all nodes. */
+void cut_tell_report(struct cut_client *client, const struct admin_tool_report *report);
+/* Has the node trim its journals (shard/node/backup/steps.h). */
+void cut_tell_trim(struct cut_client *client, uint32_t node, struct base_bytes arguments);
+void cut_ask_users(const struct cut_client *client, uint32_t node, uint64_t known_version);
+/* These ask for a change of the map, if its settings are still those of the client's map. Only the leader of the
+ * placement group acts on it. The second marks the cluster as superseded, and returns the id of its RESULT. */
+void cut_place_history(struct cut_client *client, uint64_t history, uint64_t journal_size_max,
+                       const char *archive);
+uint64_t cut_place_superseded(struct cut_client *client);
+
+/* ---- Views ---- */
 
 struct cut_views { /* The views of one cut. */
     uint64_t cut, taken_us, kept_us;

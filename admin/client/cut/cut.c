@@ -30,25 +30,14 @@ const struct cluster_map *admin_cut_map(const struct admin_cut *cut)
 
 /* ---- Messages ---- */
 
-static bool on_send(void *context, const struct cluster_map_node *node, enum wire_type type,
-                    const ProtobufCMessage *body)
+static void on_receive(void *context, const struct wire_envelope *envelope, const void *body)
 {
     struct admin_cut *cut = context;
-    return admin_lines_send(cut->lines, node, type, body);
-}
-
-static void on_receive(void *context, const struct wire_envelope *envelope,
-                       const ProtobufCMessage *body)
-{
-    struct admin_cut *cut = context;
-    const Torc__Wire__Result *result = (const Torc__Wire__Result *)body;
     cut->client.now_us = admin_cut_now_us();
-    if (envelope->type == WIRE_TYPE_BACKUP_REPLY && result->id >= CUT_FIRST_QUESTION) {
+    if (cut_readers_receive(&cut->client, envelope, body))
         cut->read_size += envelope->payload.size;
-        cut_readers_receive(&cut->client, result, envelope->payload);
-    } else {
+    else
         admin_instant_receive(cut->instant, envelope, body, cut->client.now_us);
-    }
 }
 
 static void task_finish(struct admin_cut *cut)
@@ -93,7 +82,7 @@ struct admin_cut *admin_cut_new(const struct cluster_map *map)
         base_free(allocator, cut, sizeof(*cut));
         return NULL;
     }
-    const struct admin_instant_config config = {allocator, map, on_send, cut};
+    const struct admin_instant_config config = {allocator, map, admin_lines_send, cut->lines};
     cut->instant = admin_instant_new(&config);
     cut->client = cut_client_of(&config, admin_cut_map(cut), 0 /* us */);
     return cut;

@@ -91,12 +91,12 @@ static bool question_send(const struct admin_instant *instant, const struct clus
         Torc__Wire__StatusRequest status = TORC__WIRE__STATUS_REQUEST__INIT;
         status.id = instant->question;
         status.brief = true;
-        return config->send(config->context, node, WIRE_TYPE_STATUS_REQUEST, &status.base);
+        return config->send(config->context, node, ADMIN_BARE(WIRE_TYPE_STATUS_REQUEST, status));
     }
     if (asks_map(instant->round)) {
         Torc__Wire__MapRequest map = TORC__WIRE__MAP_REQUEST__INIT;
         map.known_version = base_earlier(instant->map.version, instant->newest_version - 1);
-        return config->send(config->context, node, WIRE_TYPE_MAP_REQUEST, &map.base);
+        return config->send(config->context, node, ADMIN_BARE(WIRE_TYPE_MAP_REQUEST, map));
     }
     Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
     step.id = instant->question;
@@ -111,7 +111,7 @@ static bool question_send(const struct admin_instant *instant, const struct clus
     base_put_le64(history, instant->wish.history);
     if (instant->round == HOLD)
         step.arguments = (ProtobufCBinaryData){sizeof(history), history};
-    return config->send(config->context, node, WIRE_TYPE_BACKUP, &step.base);
+    return config->send(config->context, node, ADMIN_BARE(WIRE_TYPE_BACKUP, step));
 }
 
 /* Returns when the next question is due. A node refuses a second copy of a HOLD, so there is none. */
@@ -300,19 +300,22 @@ static void advance(struct admin_instant *instant, uint64_t now_us)
 /* ---- Answers ---- */
 
 static void status_take(struct admin_instant *instant, struct peer *peer,
-                        const Torc__Wire__StatusReply *reply)
+                        const Torc__Wire__StatusReply *reply, struct base_bytes encoded)
 {
     peer->is_silent = false;
     if (!asks_status(instant->round) || !peer->is_asked || reply->id != instant->question)
         return;
     peer->is_asked = false;
-    if (reply->node != peer->node || !admin_node_is_up(reply))
-        return;
-    admin_cut_survey_add(&instant->survey, reply);
-    if (reply->map_version > instant->newest_version) {
-        instant->newest_version = reply->map_version;
-        instant->newest_node = peer->node;
+    const struct admin_node_report *report =
+        admin_report_decode(instant->config.allocator, encoded);
+    if (admin_report_is_up(report) && report->node == peer->node) {
+        admin_cut_survey_add(&instant->survey, report);
+        if (report->map_version > instant->newest_version) {
+            instant->newest_version = report->map_version;
+            instant->newest_node = peer->node;
+        }
     }
+    admin_report_free(report);
 }
 
 /* Gives each node of the map a peer, which keeps what was known of that node. */
@@ -367,20 +370,20 @@ static void step_take(struct admin_instant *instant, struct peer *peer,
 }
 
 void admin_instant_receive(struct admin_instant *instant, const struct wire_envelope *envelope,
-                           const ProtobufCMessage *body, uint64_t now_us)
+                           const void *body, uint64_t now_us)
 {
     struct peer *peer = peer_of(instant, envelope->node);
     if (peer == NULL || memcmp(&envelope->cluster, &instant->map.cluster, WIRE_ID_SIZE) != 0)
         return;
     if (envelope->type == WIRE_TYPE_STATUS) {
-        status_take(instant, peer, (const Torc__Wire__StatusReply *)body);
+        status_take(instant, peer, body, envelope->body);
     } else if (envelope->type == WIRE_TYPE_MAP) {
-        map_take(instant, peer, (const Torc__Wire__MapReply *)body);
+        map_take(instant, peer, body);
     } else if (envelope->type == WIRE_TYPE_BACKUP_REPLY) {
-        step_take(instant, peer, (const Torc__Wire__Result *)body, envelope->payload, now_us);
+        step_take(instant, peer, body, envelope->payload, now_us);
     } else if (envelope->type == WIRE_TYPE_DENIED && peer->is_asked) {
         peer->is_asked = false;
-        fail(instant, ADMIN_CUT_DENIED, "%s", ((const Torc__Wire__Result *)body)->text);
+        fail(instant, ADMIN_CUT_DENIED, "%s", admin_answer_of(envelope, body).text);
     }
     advance(instant, now_us);
 }

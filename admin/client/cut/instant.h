@@ -7,6 +7,7 @@
 #ifndef TORC_ADMIN_CLIENT_CUT_INSTANT_H
 #define TORC_ADMIN_CLIENT_CUT_INSTANT_H
 
+#include "admin/client/requests.h"
 #include "lib/base/deadline.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/body.h"
@@ -52,9 +53,7 @@ struct admin_cut_result {
 struct admin_instant_config {
     const struct base_allocator *allocator;
     const struct cluster_map *map; /* It is copied. */
-    /* Must not call the machine. False: there is no connection, and nothing was sent. */
-    bool (*send)(void *context, const struct cluster_map_node *node, enum wire_type type,
-                 const ProtobufCMessage *body);
+    admin_sender *send;
     void *context;
 };
 
@@ -80,7 +79,7 @@ void admin_instant_hand_over(struct admin_instant *instant);
 
 /* Takes any message of a node, at any time. */
 void admin_instant_receive(struct admin_instant *instant, const struct wire_envelope *envelope,
-                           const ProtobufCMessage *body, uint64_t now_us);
+                           const void *body, uint64_t now_us);
 /* Returns when it is due again. BASE_NEVER: the task is over. */
 uint64_t admin_instant_tick(struct admin_instant *instant, uint64_t now_us);
 

@@ -140,31 +140,25 @@ static struct line *choose_path(struct admin_lines *lines, struct line *line,
     return proxy;
 }
 
-bool admin_lines_send(struct admin_lines *lines, const struct cluster_map_node *node,
-                      enum wire_type type, const ProtobufCMessage *body)
+bool admin_lines_send(void *context, const struct cluster_map_node *node,
+                      struct admin_message message)
 {
-    return admin_lines_send_with(lines, node, type, body, base_bytes_of(NULL, 0));
-}
-
-bool admin_lines_send_with(struct admin_lines *lines, const struct cluster_map_node *node,
-                           enum wire_type type, const ProtobufCMessage *body,
-                           struct base_bytes payload)
-{
+    struct admin_lines *lines = context;
     struct line *line = line_to(lines, node->address);
     if (line->peer == NULL)
         return false;
-    size_t size = protobuf_c_message_get_packed_size(body);
+    size_t size = protobuf_c_message_get_packed_size(message.body);
     uint8_t *packed = base_builder_resize(&lines->body, size + 1); /* Never NULL. */
-    protobuf_c_message_pack(body, packed);
+    protobuf_c_message_pack(message.body, packed);
     line->number = ++lines->number;
-    struct wire_envelope envelope = {.type = type,
+    struct wire_envelope envelope = {.type = message.type,
                                      .cluster = lines->cluster,
                                      .incarnation = lines->incarnation,
                                      .to_node = node->id,
                                      .number = line->number,
                                      .wall_ms = admin_unix_ms(),
                                      .body = base_bytes_of(packed, size),
-                                     .payload = payload};
+                                     .payload = message.payload};
     line = choose_path(lines, line, &envelope);
     if (line->peer == NULL)
         return false;

@@ -7,6 +7,7 @@
 #ifndef TORC_ADMIN_CLIENT_CUT_LINES_H
 #define TORC_ADMIN_CLIENT_CUT_LINES_H
 
+#include "admin/client/requests.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/body.h"
 
@@ -14,7 +15,7 @@ struct admin_lines; /* Opaque. */
 
 /* Borrows envelope and body. It may send. */
 typedef void admin_lines_receiver(void *context, const struct wire_envelope *envelope,
-                                  const ProtobufCMessage *body);
+                                  const void *body);
 
 /* Dials with the keys of this process. NULL: it has printed what is wrong. */
 struct admin_lines *admin_lines_new(const struct wire_id *cluster, admin_lines_receiver *receive,
@@ -22,12 +23,9 @@ struct admin_lines *admin_lines_new(const struct wire_id *cluster, admin_lines_r
 /* Drops what is not sent yet. */
 void admin_lines_free(struct admin_lines *lines);
 
-/* The first message for a node opens its connection. False: there is none at present, and nothing was sent. */
-bool admin_lines_send(struct admin_lines *lines, const struct cluster_map_node *node,
-                      enum wire_type type, const ProtobufCMessage *body);
-bool admin_lines_send_with(struct admin_lines *lines, const struct cluster_map_node *node,
-                           enum wire_type type, const ProtobufCMessage *body,
-                           struct base_bytes payload);
+/* An admin_sender. The first message for a node opens its connection. */
+bool admin_lines_send(void *lines, const struct cluster_map_node *node,
+                      struct admin_message message);
 /* Appends "; the node at ADDRESS" and its reason, if a node refuses this process in the handshake. */
 void admin_lines_add_refusal(const struct admin_lines *lines, char *text, size_t size);
 /* Delivers the messages that have come. Without any, it waits for some for at most this time. */

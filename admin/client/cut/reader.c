@@ -139,7 +139,7 @@ static bool question_send(const struct cut_reader *reader)
     } else {
         step.arguments = (ProtobufCBinaryData){reader->arguments.size, arguments};
     }
-    return cut_send(reader->client, reader->node, WIRE_TYPE_BACKUP, &step.base);
+    return cut_send(reader->client, reader->node, ADMIN_BARE(WIRE_TYPE_BACKUP, step));
 }
 
 static enum admin_step answer_await(struct cut_reader *reader)
@@ -191,19 +191,23 @@ static bool answer_take(struct cut_reader *reader, struct base_bytes payload)
     return true;
 }
 
-void cut_readers_receive(struct cut_client *client, const Torc__Wire__Result *result,
-                         struct base_bytes payload)
+bool cut_readers_receive(struct cut_client *client, const struct wire_envelope *envelope,
+                         const void *body)
 {
+    const Torc__Wire__Result *result = body;
+    if (envelope->type != WIRE_TYPE_BACKUP_REPLY || result->id < CUT_FIRST_QUESTION)
+        return false;
     struct cut_reader *reader = client->readers;
     while (reader != NULL && (reader->state != CUT_READER_ASKS || reader->id != result->id))
         reader = reader->next;
     if (reader == NULL)
-        return;
+        return true;
     reader->heard_us = client->now_us;
-    if (result->status == TORC_OK && !answer_take(reader, payload))
+    if (result->status == TORC_OK && !answer_take(reader, envelope->payload))
         (void)cut_reader_reject(reader);
     else if (result->status != TORC_OK && result->status != TORC_BUSY)
         (void)cut_fail(reader->failure, "node %u %s", reader->node, result->text);
+    return true;
 }
 
 /* Gives out the next key of a GET, with the first row of the answer if that is its row. */

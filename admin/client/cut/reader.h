@@ -37,9 +37,9 @@ void cut_reader_init(struct cut_reader *reader, struct cut_client *client,
 void cut_reader_fini(struct cut_reader *reader);
 /* Forgets all questions, and turns to another view. */
 void cut_reader_turn_to(struct cut_reader *reader, uint64_t cut, uint32_t node);
-/* Gives an answer to the reader that waits for it, if there is one. */
-void cut_readers_receive(struct cut_client *client, const Torc__Wire__Result *result,
-                         struct base_bytes payload);
+/* Gives an answer to the reader that waits for it, if there is one. False: the message is of no reader's concern. */
+bool cut_readers_receive(struct cut_client *client, const struct wire_envelope *envelope,
+                         const void *body);
 
 /* ---- Questions. The reader must be new, or have returned ADMIN_DONE. ---- */
 

@@ -13,33 +13,33 @@ void admin_cut_survey_fini(struct admin_cut_survey *survey)
                     sizeof(*survey->replicas));
 }
 
-static struct admin_seen_replica seen_of(const Torc__Wire__ReplicaStatus *status, uint32_t node)
+static struct admin_seen_replica seen_of(const struct admin_replica_report *status, uint32_t node)
 {
     struct admin_seen_replica seen = {.shard = status->group,
                                       .node = node,
                                       .id = status->replica,
-                                      .generation = admin_replica_generation(status),
-                                      .leads = admin_replica_leads(status),
+                                      .generation = admin_report_rank(status),
+                                      .leads = admin_report_leads(status),
                                       .is_counting = status->counting,
                                       .count_differs = status->count_differs,
                                       .commits_long = status->commits_long,
                                       .clock = status->clock,
                                       .clock_ahead_ms = status->clock_ahead_ms};
 
-    for (size_t i = 0; i < status->n_members; i++) {
-        if (status->members[i]->voter && seen.voter_count++ < VOTERS_MAX)
-            seen.voters[seen.voter_count - 1] = status->members[i]->id;
+    for (size_t i = 0; i < status->members.count; i++) {
+        if (status->members.list[i].voter && seen.voter_count++ < VOTERS_MAX)
+            seen.voters[seen.voter_count - 1] = status->members.list[i].replica;
     }
     return seen;
 }
 
-void admin_cut_survey_add(struct admin_cut_survey *survey, const Torc__Wire__StatusReply *reply)
+void admin_cut_survey_add(struct admin_cut_survey *survey, const struct admin_node_report *report)
 {
-    for (size_t i = 0; i < reply->n_replicas && i < CLUSTER_GROUPS_MAX; i++) {
+    for (size_t i = 0; i < report->replica_count && i < CLUSTER_GROUPS_MAX; i++) {
         survey->replicas =
             base_array_reserve(survey->allocator, survey->replicas, &survey->capacity,
                                survey->count + 1, sizeof(*survey->replicas));
-        survey->replicas[survey->count++] = seen_of(reply->replicas[i], reply->node);
+        survey->replicas[survey->count++] = seen_of(&report->replicas[i], report->node);
     }
 }
 

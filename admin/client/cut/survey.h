@@ -4,6 +4,7 @@
 #ifndef TORC_ADMIN_CLIENT_CUT_SURVEY_H
 #define TORC_ADMIN_CLIENT_CUT_SURVEY_H
 
+#include "admin/client/reports.h"
 #include "lib/base/generation.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/torc.pb-c.h"
@@ -26,7 +27,7 @@ struct admin_cut_survey { /* Set the allocator, and all else to zero. */
 };
 
 void admin_cut_survey_fini(struct admin_cut_survey *survey);
-void admin_cut_survey_add(struct admin_cut_survey *survey, const Torc__Wire__StatusReply *reply);
+void admin_cut_survey_add(struct admin_cut_survey *survey, const struct admin_node_report *report);
 /* Call it after the last reply, and before the functions below. */
 void admin_cut_survey_sort(struct admin_cut_survey *survey);
 

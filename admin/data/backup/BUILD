@@ -50,7 +50,6 @@ cc_library(
         "//admin/cli",
         "//admin/client",
         "//admin/configure/access:admission",
-        "//admin/configure/access:record",
         "//admin/configure/config",
         "//admin/configure/config:survey",
         "//admin/configure/settings",

@@ -13,7 +13,7 @@
 #include "admin/cli/interrupt.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/wait.h"
-#include "admin/configure/access/record.h"
+#include "admin/client/access.h"
 #include "admin/data/backup/commands.h"
 #include "admin/data/backup/extract_keys.h"
 #include "admin/data/backup/metrics.h"

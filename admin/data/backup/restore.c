@@ -117,9 +117,8 @@ static int check_empty(const struct restore *restore, uint64_t count)
 /* The nodes would refuse the users only when the cluster is closed, and its keys are deleted. */
 static bool refuses_first_user(const struct admin_status *status)
 {
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        if (reply != NULL && reply->refuses_users && !reply->has_unguarded_users)
+    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
+        if (at.report->refuses_users && !at.report->has_unguarded_users)
             return true;
     }
     return false;

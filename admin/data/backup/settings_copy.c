@@ -82,47 +82,28 @@ void admin_settings_plan(const struct admin_saved_settings *source, const struct
 
 /* ---- The changes of the map ---- */
 
-static bool limits_store(const struct admin_saved_settings *planned, struct admin_view *view,
-                         char ret_text[ADMIN_PLACE_TEXT_SIZE])
+static bool store(struct admin_view *view, struct admin_change change,
+                  char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
-    Torc__Wire__Limits change = cluster_limits_message(&planned->limits);
-    change.string_size_max = planned->string_size_max;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_LIMITS, set_limits, &change);
-    return (memcmp(&planned->limits, &view->map.limits, sizeof(planned->limits)) == 0 &&
-            planned->string_size_max == view->map.settings.string_size_max) ||
-           admin_settings_try(view, &place, ret_text);
-}
-
-static bool events_store(uint32_t classes, struct admin_view *view,
-                         char ret_text[ADMIN_PLACE_TEXT_SIZE])
-{
-    Torc__Wire__SetKeyspaceEvents change = TORC__WIRE__SET_KEYSPACE_EVENTS__INIT;
-    change.classes = classes;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_KEYSPACE_EVENTS, set_keyspace_events, &change);
-    return classes == view->map.keyspace_events || admin_settings_try(view, &place, ret_text);
+    const struct admin_outcome outcome = admin_settings_send(view, change);
+    return outcome.status == TORC_OK ||
+           admin_fail_into(ret_text, ADMIN_PLACE_TEXT_SIZE, "%s", outcome.text);
 }
 
 /* Stores the routers' settings that `others` lacks or has with another value, or unsets those that it lacks. */
 static bool list_store(struct admin_saved_list *list, const struct admin_saved_list *others,
                        bool unsets, struct admin_view *view, char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
-    Torc__Wire__StoredSetting edits[CLUSTER_CONFIG_SETTINGS_MAX];
-    Torc__Wire__StoredSetting *pointers[CLUSTER_CONFIG_SETTINGS_MAX];
-    Torc__Wire__Config change = TORC__WIRE__CONFIG__INIT;
+    struct admin_config_edit edits[CLUSTER_CONFIG_SETTINGS_MAX];
+    size_t count = 0;
     for (uint32_t i = 0; i < list->count; i++) {
         const char *other = admin_saved_list_get(others, list->settings[i].name);
-        if (other != NULL && (unsets || strcmp(other, list->settings[i].value) == 0))
-            continue;
-        torc__wire__stored_setting__init(&edits[i]);
-        edits[i].name = list->settings[i].name;
-        edits[i].value = list->settings[i].value;
-        edits[i].unset = unsets;
-        pointers[change.n_routers++] = &edits[i];
+        if (other == NULL || (!unsets && strcmp(other, list->settings[i].value) != 0))
+            edits[count++] =
+                (struct admin_config_edit){CLUSTER_FOR_ROUTERS, list->settings[i], unsets};
     }
-    change.version = view->map.config.version;
-    change.routers = pointers;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_CONFIG, set_config, &change);
-    return change.n_routers == 0 || admin_settings_try(view, &place, ret_text);
+    return count == 0 ||
+           store(view, admin_change_config(edits, count, view->map.config.version), ret_text);
 }
 
 /* Adds or removes the indexes that `others` lacks. */
@@ -131,15 +112,8 @@ static bool indexes_store(const struct wire_indexes *indexes, const struct wire_
                           char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
     for (uint32_t i = 0; i < indexes->count; i++) {
-        uint8_t bytes[WIRE_INDEX_SIZE_MAX];
-        Torc__Wire__SetIndex change = TORC__WIRE__SET_INDEX__INIT;
-        Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-        change.index = (ProtobufCBinaryData){wire_index_write(bytes, &indexes->list[i]), bytes};
-        change.removes = removes;
-        place.change_case = TORC__WIRE__PLACE__CHANGE_SET_INDEX;
-        place.set_index = &change;
         if (wire_indexes_find(others, &indexes->list[i]) == others->count &&
-            !admin_settings_try(view, &place, ret_text))
+            !store(view, admin_change_index(&indexes->list[i], removes), ret_text))
             return false;
     }
     return true;
@@ -154,8 +128,12 @@ bool admin_settings_copy(const struct admin_saved_settings *source, struct admin
     struct admin_saved_list *after = &planned.lists[CLUSTER_FOR_ROUTERS];
     admin_saved_settings_of_map(&view->map, &own);
     admin_settings_plan(source, &view->map, way, &planned);
-    return limits_store(&planned, view, ret_text) &&
-           events_store(planned.keyspace_events, view, ret_text) &&
+    bool has_limits = memcmp(&planned.limits, &own.limits, sizeof(own.limits)) == 0 &&
+                      planned.string_size_max == view->map.settings.string_size_max;
+    return (has_limits ||
+            store(view, admin_change_limits(&planned.limits, planned.string_size_max), ret_text)) &&
+           (planned.keyspace_events == view->map.keyspace_events ||
+            store(view, admin_change_keyspace_events(planned.keyspace_events), ret_text)) &&
            list_store(before, after, true /* unsets */, view, ret_text) &&
            list_store(after, before, false /* unsets */, view, ret_text) &&
            indexes_store(&own.indexes, &planned.indexes, true /* removes */, view, ret_text) &&

@@ -1,34 +1,30 @@
 #include "admin/data/backup/swaps.h"
 
 #include "admin/cli/wait.h"
+#include "admin/client/vnode_rows.h"
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
 
-enum { TRIES_MAX = 20, RETRY_PAUSE_MS = 500, TIMEOUT_MS = 3000 };
+enum { TRIES_MAX = 20, RETRY_PAUSE_MS = 500 };
 
 /* Each swap writes the table of databases in every vnode, and the version of a row is the time of its write.
  * No operation of a client may read a table. But in its vnode it has the lowest token, so the first rows have it. */
 static bool ask(const struct admin_view *view, struct admin_caller *caller, uint64_t *ret_unix_ms)
 {
-    Torc__Wire__VnodeRowsRequest rows = TORC__WIRE__VNODE_ROWS_REQUEST__INIT;
-    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    Torc__Wire__StatusReply *reply;
-    rows.group = view->map.owners[0];
-    request.vnode_rows = &rows;
-    const char *address = admin_status_leader(&view->status, rows.group).address;
-    if (address == NULL || admin_caller_ask_status(caller, address, 0 /* any node */, &request,
-                                                   TIMEOUT_MS, NULL, &reply) != TORC_OK)
+    struct admin_vnode_page page = {.caller = caller,
+                                    .address =
+                                        admin_view_shard(view, view->map.owners[0]).leader_address,
+                                    .shard = view->map.owners[0],
+                                    .vnode_bits = view->map.vnode_bits};
+    if (page.address == NULL || admin_vnode_page_next(&page) != NULL)
         return false;
-    bool has_rows = reply->vnode_rows != NULL;
-    if (has_rows)
-        *ret_unix_ms = 0;
-    for (size_t i = 0; has_rows && i < reply->vnode_rows->n_rows; i++) {
-        const Torc__Wire__VnodeRow *row = reply->vnode_rows->rows[i];
-        if (base_key_read(base_bytes_of(row->key.data, row->key.len)).kind == BASE_KEY_TABLE)
-            *ret_unix_ms = base_hlc_to_ms(row->version);
+    *ret_unix_ms = 0;
+    for (size_t i = 0; i < page.count; i++) {
+        if (base_key_read(page.rows[i].key).kind == BASE_KEY_TABLE)
+            *ret_unix_ms = base_hlc_to_ms(page.rows[i].version);
     }
-    torc__wire__status_reply__free_unpacked(reply, NULL);
-    return has_rows;
+    admin_vnode_page_free(&page);
+    return true;
 }
 
 bool admin_last_swap(struct admin_view *view, uint64_t *ret_unix_ms)

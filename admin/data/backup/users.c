@@ -3,12 +3,12 @@
 #include <limits.h>
 #include <string.h>
 
+#include "admin/client/access.h"
 #include "lib/access/codec.h"
 #include "router/acl/password.h"
 #include "router/acl/user.h"
 #include "admin/cli/frame.h"
 #include "admin/configure/access/admission.h"
-#include "admin/configure/access/record.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
@@ -251,25 +251,20 @@ int admin_backup_users_describe(const struct admin_backup_users *wish,
 
 static int apply(const struct plan *plan, const struct cluster_map *map)
 {
-    static Torc__Wire__AccessUser users[ACCESS_USERS_MAX + 1], *list[ACCESS_USERS_MAX + 1];
-    char text[ADMIN_PLACE_TEXT_SIZE];
+    static struct access_user users[ACCESS_USERS_MAX + 1];
+    struct admin_access_edit edit = {.set_users = users, .deletes_all_users = true};
     uint64_t version;
     bool has_own_default = plan->rules.size > 0;
-    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
-    change.deletes_all_users = true;
-    change.set_users = list;
     for (size_t i = 0; i < plan->backup.user_count; i++) {
         if (!has_own_default || !acl_name_is_default(plan->backup.users[i].name))
-            users[change.n_set_users++] = access_user_message(&plan->backup.users[i]);
+            users[edit.set_count++] = plan->backup.users[i];
     }
     if (has_own_default)
-        users[change.n_set_users++] = access_user_message(&(struct access_user){
-            base_bytes_text(ACL_DEFAULT_NAME), base_builder_bytes(&plan->rules)});
-    for (size_t i = 0; i < change.n_set_users; i++)
-        list[i] = &users[i];
-    return admin_access_change(map, &change, text, &version) == TORC_OK
-               ? 0
-               : admin_fail("the users are not restored: %s", text);
+        users[edit.set_count++] = (struct access_user){base_bytes_text(ACL_DEFAULT_NAME),
+                                                       base_builder_bytes(&plan->rules)};
+    const struct admin_outcome outcome = admin_access_send(map, edit, &version);
+    return outcome.status == TORC_OK ? 0
+                                     : admin_fail("the users are not restored: %s", outcome.text);
 }
 
 int admin_backup_users_restore(const struct admin_backup_users *wish, const struct cluster_map *map)

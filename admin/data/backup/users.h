@@ -10,7 +10,6 @@
 #define TORC_ADMIN_DATA_BACKUP_USERS_H
 
 #include "admin/data/backup/archive.h"
-#include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/map.h"
 
 struct admin_backup_users {

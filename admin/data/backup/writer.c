@@ -6,6 +6,7 @@
 #include "admin/data/backup/parts.h"
 #include "admin/cli/report.h"
 #include "admin/client/patience.h"
+#include "lib/base/minmax.h"
 #include "ring/token.h"
 
 enum {
@@ -159,11 +160,9 @@ void admin_writer_convert_fields(const struct admin_view *view, struct wire_op *
         return;
     const struct cluster_map_group *shard =
         cluster_map_find_group(&view->map, shard_of(&view->map, store->key));
-    for (uint32_t i = 0; shard != NULL && i < shard->replica_count; i++) {
-        const Torc__Wire__ReplicaStatus *replica = admin_view_replica(view, &shard->replicas[i]);
-        if (replica != NULL && replica->clock_ahead_ms > ahead_ms)
-            ahead_ms = replica->clock_ahead_ms;
-    }
+    for (uint32_t i = 0; shard != NULL && i < shard->replica_count; i++)
+        ahead_ms =
+            base_max(ahead_ms, admin_view_report_of(view, &shard->replicas[i])->clock_ahead_ms);
     store->flags |= WIRE_OP_FIELDS | WIRE_OP_SETS_EXPIRY;
     store->value = admin_part_shift(store->value, (int64_t)ahead_ms, scratch);
 }

@@ -15,7 +15,6 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
-        "//admin/configure/access:record",
         "//admin/configure/trust",
         "//lib/access",
         "//lib/base",

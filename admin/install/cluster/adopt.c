@@ -5,9 +5,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/client/access.h"
 #include "admin/client/map.h"
 #include "lib/access/codec.h"
-#include "admin/configure/access/record.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
 #include "admin/install/cluster/commands.h"
@@ -64,7 +64,6 @@ static int files_make(const struct adoption *adoption, struct admin_cluster_file
 static int key_add(const struct adoption *adoption, const struct net_key *half,
                    enum access_role role, uint64_t *ret_version)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct access_key key = {.role = role};
     memcpy(key.key, half->bytes, NET_KEY_SIZE);
     ADMIN_STORE(key.name, "%s", access_role_name(role));
@@ -74,8 +73,10 @@ static int key_add(const struct adoption *adoption, const struct net_key *half,
         return admin_fail("the cluster no longer admits %s/%s.key, and this command does not bring "
                           "a revoked key back; `torc-admin access add` would",
                           adoption->dir, key.name);
-    if (admin_access_add_key(adoption->map, &key, text, ret_version) != TORC_OK)
-        return admin_fail("%s/%s.key was not added: %s", adoption->dir, key.name, text);
+    const struct admin_access_edit edit = {.add_keys = &key, .add_count = 1};
+    const struct admin_outcome outcome = admin_access_send(adoption->map, edit, ret_version);
+    if (outcome.status != TORC_OK)
+        return admin_fail("%s/%s.key was not added: %s", adoption->dir, key.name, outcome.text);
     return 0;
 }
 
@@ -184,11 +185,11 @@ static size_t open_nodes_print(const struct cluster_map *map)
                         &survey);
     for (size_t i = 0; i < survey.count; i++) {
         const struct admin_access_node *node = &survey.nodes[i];
-        if (node->reply != NULL && node->reply->checks_keys)
+        if (node->checks_keys)
             continue;
         printf("Node %u at %s %s without keys. Check again when it listens with its key.\n",
                node->id, node->address,
-               node->reply == NULL ? "does not answer, and may listen" : "still listens");
+               !node->answers ? "does not answer, and may listen" : "still listens");
         count++;
     }
     admin_access_survey_fini(&survey);

@@ -16,7 +16,6 @@ cc_library(
         "//admin/cli",
         "//admin/client",
         "//admin/configure/access:admission",
-        "//admin/configure/access:record",
         "//lib/base",
         "//lib/base:system",
         "//lib/net:address",

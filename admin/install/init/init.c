@@ -194,7 +194,7 @@ static int resume(const struct command *command, const struct admin_saved *saved
     const struct admin_sending sending = {.deadline_ms = deadline_of(command),
                                           .store_ms = store_ms_of(command),
                                           .profile = command->profile,
-                                          .saved = saved->init};
+                                          .saved = saved->first};
     if (admin_init_send(&saved->spec, &sending, reason, sizeof(reason)) != 0)
         return admin_fail("init: %s.\n" ADMIN_SAVED_HELP, reason, command->profile);
     report(&saved->spec);
@@ -204,13 +204,13 @@ static int resume(const struct command *command, const struct admin_saved *saved
 static int make_from_profile(const struct command *command, struct admin_map_spec *spec,
                              struct admin_saved *saved)
 {
-    if (saved->init != NULL && !describes_map(command))
+    if (saved->first.size > 0 && !describes_map(command))
         return resume(command, saved);
     bool is_new;
     int code = spec_make(command, spec, &is_new);
     if (code != 0)
         return code;
-    if (saved->init == NULL)
+    if (saved->first.size == 0)
         return make(command, spec, is_new);
     const struct admin_text differences = admin_saved_compare(saved, spec);
     if (differences.text[0] == '\0')

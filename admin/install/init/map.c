@@ -134,13 +134,3 @@ const char *admin_map_make(const struct admin_map_spec *spec, struct cluster_map
         admin_map_free(map);
     return flaw;
 }
-
-Torc__Wire__Map *admin_map_message(const struct cluster_map *map)
-{
-    struct base_bytes bytes;
-    cluster_map_encode(map, map->allocator, &bytes);
-    Torc__Wire__Map *message = torc__wire__map__unpack(NULL, bytes.size, bytes.data);
-    TORC_ASSERT(message != NULL);
-    base_free(map->allocator, (void *)(uintptr_t)bytes.data, bytes.size);
-    return message;
-}

@@ -12,7 +12,6 @@
 #include "admin/client/map.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/envelope.h"
-#include "lib/wire/torc.pb-c.h"
 
 /* A cluster can have more shards later. All other limits are those of ring/cluster/map.h. */
 enum { ADMIN_MAP_SHARDS_MAX = 1024 };
@@ -48,7 +47,5 @@ struct admin_map_spec {
  * Nodes accept every map that this makes, since it follows the rules of ring/cluster/map.h.
  */
 const char *admin_map_make(const struct admin_map_spec *spec, struct cluster_map **ret_map);
-/* Returns the map as `init` sends it. Free it with torc__wire__map__free_unpacked. */
-Torc__Wire__Map *admin_map_message(const struct cluster_map *map);
 
 #endif /* TORC_ADMIN_INSTALL_INIT_MAP_H */

@@ -72,7 +72,7 @@ static int answers_check(const struct admin_discovery *discovery, struct wire_id
     text[0] = '\0';
     for (size_t i = 0; i < discovery->count; i++) {
         const struct admin_found *found = &discovery->found[i];
-        if (found->reply == NULL)
+        if (found->report == NULL)
             ADMIN_APPEND(text, "\n  the node at %s%s %s%s", found->reached,
                          found->is_named ? "" : " (from the setting host_ports)", found->failure,
                          found->failure_kind == ADMIN_FAILURE_NAME ? ": " ADMIN_NAME_HELP
@@ -98,7 +98,7 @@ static void numbers_choose(struct admin_discovery *discovery, const struct wire_
 
     for (size_t i = 0; i < discovery->count && map == NULL; i++) {
         const struct admin_found *found = &discovery->found[i];
-        map = found->reply->initialised ? admin_target_map_of(caller, found->reached) : NULL;
+        map = found->report->initialised ? admin_target_map_of(caller, found->reached) : NULL;
     }
     admin_caller_free(caller);
     admin_numbers_choose(discovery, map != NULL ? map : &(struct cluster_map){0});
@@ -116,7 +116,7 @@ static bool nodes_take(const struct admin_discovery *discovery, struct admin_map
     bool is_new = false;
     for (size_t i = 0; i < discovery->count; i++) {
         spec->nodes[spec->node_count++] = discovery->found[i].node;
-        is_new |= !discovery->found[i].reply->initialised;
+        is_new |= !discovery->found[i].report->initialised;
     }
     qsort(spec->nodes, spec->node_count, sizeof(*spec->nodes), by_id);
     spec->chooses_numbers = true;
@@ -180,7 +180,7 @@ static int seeds_check(const struct admin_map_spec *spec)
     if (code == 0 && seeds.count > 0 && !has_map(spec)) {
         code = admin_discover(&seeds, false /* whole_machines */, admin_now_ms() + SEEDS_WAIT_MS);
         for (size_t i = 0; i < seeds.count && code == 0; i++) {
-            if (seeds.found[i].reply == NULL)
+            if (seeds.found[i].report == NULL)
                 code = admin_fail(
                     "init: the cluster file's seed %s does not answer. " SECOND_CLUSTER_HELP
                     "For a new cluster, start that node, or remove it from the seeds",

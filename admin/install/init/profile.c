@@ -8,9 +8,10 @@
 
 #include "admin/cli/directory.h"
 #include "admin/cli/wait.h"
+#include "admin/client/access.h"
 #include "admin/client/map.h"
+#include "lib/base/minmax.h"
 #include "router/acl/user.h"
-#include "admin/configure/access/record.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/client/names.h"
@@ -82,11 +83,11 @@ static struct admin_target *target_of(const struct admin_map_spec *spec)
     return &target;
 }
 
-static bool waits_for(const Torc__Wire__StatusReply *reply, const struct admin_map_spec *spec)
+static bool waits_for(const struct admin_node_report *report, const struct admin_map_spec *spec)
 {
-    for (uint32_t i = 0; reply != NULL && !reply->initialised && i < spec->node_count; i++) {
-        if (reply->storage.len == WIRE_ID_SIZE &&
-            memcmp(reply->storage.data, spec->nodes[i].storage.bytes, WIRE_ID_SIZE) == 0)
+    for (uint32_t i = 0; report != NULL && !report->initialised && i < spec->node_count; i++) {
+        if (report->has_storage &&
+            memcmp(&report->storage, &spec->nodes[i].storage, WIRE_ID_SIZE) == 0)
             return true;
     }
     return false;
@@ -98,7 +99,7 @@ bool admin_profile_is_made(const struct admin_saved *saved)
     admin_status_discover(target_of(&saved->spec), &status);
     bool is_made = status.map != NULL && status.map->access_version > 0;
     for (size_t i = 0; i < status.count; i++)
-        is_made &= !waits_for(status.nodes[i].reply, &saved->spec);
+        is_made &= !waits_for(status.nodes[i].report, &saved->spec);
     admin_status_free(&status);
     return is_made;
 }
@@ -143,7 +144,6 @@ static int admit(const struct admin_profile *profile, const struct cluster_map *
                  uint64_t step_ms)
 {
     static struct admin_access_survey survey;
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct admin_admission plan;
     struct access_record empty;
     access_record_init(&empty, base_allocator_system());
@@ -151,18 +151,18 @@ static int admit(const struct admin_profile *profile, const struct cluster_map *
     admin_admission_add_key(&plan, &profile->router, ACCESS_ROLE_ROUTER);
     admin_admission_add_key(&plan, &profile->admin, ACCESS_ROLE_ADMIN);
     int code = admin_admission_set_password(&plan, profile->password);
-    Torc__Wire__Place place = ADMIN_PLACE(CHANGE_ACCESS, change_access, &plan.change);
-    enum torc_status status = TORC_OK;
-    if (code == 0)
-        status = admin_place(
-            map, &place,
-            step_ms > ADMIN_PLACE_TIMEOUT_MS ? (unsigned)step_ms : ADMIN_PLACE_TIMEOUT_MS, text);
+    struct admin_outcome outcome = {.status = TORC_OK};
+    if (code == 0) {
+        struct admin_change change = admin_change_access(&plan.edit);
+        change.timeout_ms = (unsigned)base_max(step_ms, ADMIN_PLACE_TIMEOUT_MS);
+        outcome = admin_change_send(map, change);
+    }
     admin_admission_fini(&plan);
     access_record_fini(&empty);
-    if (status != TORC_OK && status != TORC_STALE)
+    if (outcome.status != TORC_OK && outcome.status != TORC_STALE)
         return admin_fail("init: the keys and the password cannot be stored: %s. Run the same "
                           "command again",
-                          text);
+                          outcome.text);
     if (code == 0) {
         (void)admin_access_await(map, 1, &survey); /* A late node refuses routers meanwhile. */
         admin_access_survey_fini(&survey);

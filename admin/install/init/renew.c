@@ -9,24 +9,12 @@
 #include "admin/cli/wait.h"
 #include "admin/client/births.h"
 #include "admin/client/call.h"
+#include "admin/client/first_map.h"
 #include "admin/client/map.h"
 #include "admin/install/init/compare.h"
 #include "lib/base/entropy.h"
-#include "lib/wire/torc.pb-c.h"
 
-enum { ASK_MS = 1000, PAUSE_MS = 100 };
-
-struct answer {
-    enum torc_status status; /* Status of the call. TORC_OK: the node has set the other fields. */
-    uint32_t node;
-    struct wire_id storage;
-    enum torc_status finding; /* TORC_OK: no client ever wrote to the node's groups. */
-    char text[256];
-    uint32_t group;
-    Torc__Wire__RenewalState state;
-    uint64_t token, birth, made_ms;
-    struct cluster_map *map; /* NULL unless the question asked for it. */
-};
+enum { PAUSE_MS = 100 };
 
 struct renewal {
     const struct admin_map_spec *spec;
@@ -42,51 +30,15 @@ struct renewal {
 
 /* ---- One question ---- */
 
-static void answer_read(const Torc__Wire__Result *result, bool wants_map, struct answer *answer)
+static struct admin_renewal_answer ask(struct renewal *renewal, const struct cluster_map_node *node,
+                                       enum admin_renewal_step step, uint64_t token, bool wants_map)
 {
-    const Torc__Wire__Renewal *renewal = result->renewal;
-    answer->finding = (enum torc_status)result->status;
-    ADMIN_STORE(answer->text, "%s", result->text);
-    answer->group = renewal->group;
-    answer->state = renewal->state;
-    answer->token = renewal->token;
-    answer->birth = renewal->birth;
-    answer->made_ms = renewal->made_ms;
-    if (wants_map && renewal->map.len > 0) {
-        Torc__Wire__Map *message =
-            torc__wire__map__unpack(NULL, renewal->map.len, renewal->map.data);
-        answer->map = admin_map_read(message);
-        torc__wire__map__free_unpacked(message, NULL);
-    }
+    return admin_renewal_ask(
+        renewal->caller, node->address,
+        (struct admin_renewal_question){step, token, renewal->birth, wants_map});
 }
 
-static struct answer ask(struct renewal *renewal, const struct cluster_map_node *node,
-                         Torc__Wire__RenewalStep step, uint64_t token, bool wants_map)
-{
-    struct answer answer = {0};
-    struct wire_envelope envelope;
-    Torc__Wire__Renewal wanted = TORC__WIRE__RENEWAL__INIT;
-    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
-    wanted.step = step;
-    wanted.token = token;
-    wanted.birth = renewal->birth;
-    init.renewal = &wanted;
-    struct admin_question question = {
-        .address = node->address, .type = WIRE_TYPE_INIT, .body = &init.base, .timeout_ms = ASK_MS};
-    answer.status = admin_caller_ask(renewal->caller, &question, &envelope);
-    if (answer.status != TORC_OK)
-        return answer;
-    const Torc__Wire__Result *result = admin_caller_result(renewal->caller);
-    answer.node = envelope.node;
-    answer.storage = envelope.storage;
-    if (result->renewal == NULL)
-        answer.status = TORC_INVALID; /* A damaged node. */
-    else
-        answer_read(result, wants_map, &answer);
-    return answer;
-}
-
-static bool is_meant(const struct answer *answer, const struct cluster_map_node *node)
+static bool is_meant(const struct admin_renewal_answer *answer, const struct cluster_map_node *node)
 {
     return answer->node == node->id &&
            memcmp(&answer->storage, &node->storage, sizeof(node->storage)) == 0;
@@ -101,7 +53,7 @@ explain(const struct renewal *renewal, const char *format, ...)
 }
 
 static void explain_answer(const struct renewal *renewal, const struct cluster_map_node *node,
-                           const struct answer *answer)
+                           const struct admin_renewal_answer *answer)
 {
     explain(renewal, "\n  node %u at %s: ", node->id, node->address);
     if (answer->status == TORC_INVALID)
@@ -112,7 +64,7 @@ static void explain_answer(const struct renewal *renewal, const struct cluster_m
                                                : torc_status_text(answer->status));
     else if (!is_meant(answer, node))
         explain(renewal, "another node or data directory answers than the cluster had here");
-    else if (answer->birth != renewal->birth && answer->state != TORC__WIRE__RENEWAL_STATE__MAPLESS)
+    else if (answer->birth != renewal->birth && answer->state != ADMIN_RENEWAL_MAPLESS)
         explain(renewal, "it is part of yet another cluster");
     else if (answer->group != 0)
         explain(renewal, "shard %u: %s", answer->group, answer->text);
@@ -162,15 +114,14 @@ static bool find_map(struct renewal *renewal)
 {
     const struct admin_map_spec *spec = renewal->spec;
     for (uint32_t i = 0; i < spec->node_count; i++) {
-        struct answer answer =
-            ask(renewal, &spec->nodes[i], TORC__WIRE__RENEWAL_STEP__ASK, 0, renewal->map == NULL);
+        struct admin_renewal_answer answer =
+            ask(renewal, &spec->nodes[i], ADMIN_RENEWAL_ASK, 0, renewal->map == NULL);
         if (answer.map != NULL) {
             renewal->map = answer.map;
             renewal->birth = answer.birth;
             renewal->made_ms = answer.made_ms;
         }
-        if (answer.state == TORC__WIRE__RENEWAL_STATE__MAPLESS &&
-            (answer.node == 0 || spec->chooses_numbers))
+        if (answer.state == ADMIN_RENEWAL_MAPLESS && (answer.node == 0 || spec->chooses_numbers))
             answer.node = spec->nodes[i].id; /* It gets this number with the new map. */
         if (answer.status != TORC_OK || !is_meant(&answer, &spec->nodes[i]))
             return false;
@@ -189,59 +140,57 @@ static void resume(struct renewal *renewal)
 {
     for (uint32_t i = 0; i < renewal->member_count; i++) {
         const struct cluster_map_node *member = &renewal->members[i];
-        struct answer answer = ask(renewal, member, TORC__WIRE__RENEWAL_STEP__ASK, 0, false);
-        if (answer.status == TORC_OK && answer.state == TORC__WIRE__RENEWAL_STATE__RETIRED)
-            ask(renewal, member, TORC__WIRE__RENEWAL_STEP__RESUME, answer.token, false);
+        struct admin_renewal_answer answer = ask(renewal, member, ADMIN_RENEWAL_ASK, 0, false);
+        if (answer.status == TORC_OK && answer.state == ADMIN_RENEWAL_RETIRED)
+            ask(renewal, member, ADMIN_RENEWAL_RESUME, answer.token, false);
     }
 }
 
 /* ---- Steps that all nodes take ---- */
 
 /* Returns true if the node has taken this step or a later one. */
-static bool is_done(const struct renewal *renewal, Torc__Wire__RenewalStep step,
-                    const struct answer *answer)
+static bool is_done(const struct renewal *renewal, enum admin_renewal_step step,
+                    const struct admin_renewal_answer *answer)
 {
     if (answer->finding != TORC_OK)
         return false;
-    if (step == TORC__WIRE__RENEWAL_STEP__ASK ||
-        answer->state == TORC__WIRE__RENEWAL_STATE__MAPLESS)
+    if (step == ADMIN_RENEWAL_ASK || answer->state == ADMIN_RENEWAL_MAPLESS)
         return true;
-    return step == TORC__WIRE__RENEWAL_STEP__RETIRE &&
-           answer->state == TORC__WIRE__RENEWAL_STATE__RETIRED && answer->token == renewal->token;
+    return step == ADMIN_RENEWAL_RETIRE && answer->state == ADMIN_RENEWAL_RETIRED &&
+           answer->token == renewal->token;
 }
 
 static bool is_final(const struct renewal *renewal, const struct cluster_map_node *member,
-                     const struct answer *answer)
+                     const struct admin_renewal_answer *answer)
 {
     if (answer->status != TORC_OK)
         return answer->status != TORC_TIMEOUT;
     return !is_meant(answer, member) ||
-           (answer->birth != renewal->birth &&
-            answer->state != TORC__WIRE__RENEWAL_STATE__MAPLESS) ||
+           (answer->birth != renewal->birth && answer->state != ADMIN_RENEWAL_MAPLESS) ||
            (answer->finding != TORC_OK && answer->finding != TORC_BUSY);
 }
 
 /* Has one node take the step. Repeats the request until the node confirms the step. */
 static bool member_step(struct renewal *renewal, const struct cluster_map_node *member,
-                        Torc__Wire__RenewalStep step)
+                        enum admin_renewal_step step)
 {
     struct admin_wait wait = admin_wait_until(renewal->options->deadline_ms, PAUSE_MS);
     for (;;) {
-        struct answer answer = ask(renewal, member, step, renewal->token, false);
+        struct admin_renewal_answer answer = ask(renewal, member, step, renewal->token, false);
         bool final = is_final(renewal, member, &answer);
         if (!final && answer.status == TORC_OK && is_done(renewal, step, &answer))
             return true;
         if (!final && admin_wait_next(&wait))
             continue;
         explain_answer(renewal, member, &answer);
-        if (step != TORC__WIRE__RENEWAL_STEP__RESET && answer.status == TORC_OK &&
-            answer.state == TORC__WIRE__RENEWAL_STATE__IN_CLUSTER && answer.birth == renewal->birth)
+        if (step != ADMIN_RENEWAL_RESET && answer.status == TORC_OK &&
+            answer.state == ADMIN_RENEWAL_IN_CLUSTER && answer.birth == renewal->birth)
             resume(renewal);
         return false;
     }
 }
 
-static bool all_step(struct renewal *renewal, Torc__Wire__RenewalStep step)
+static bool all_step(struct renewal *renewal, enum admin_renewal_step step)
 {
     for (uint32_t i = 0; i < renewal->member_count; i++) {
         if (!member_step(renewal, &renewal->members[i], step))
@@ -278,10 +227,9 @@ static enum admin_renew_outcome renew(struct renewal *renewal)
 {
     if (!find_map(renewal))
         return ADMIN_RENEW_UNFIT;
-    if (!all_step(renewal, TORC__WIRE__RENEWAL_STEP__ASK) || !is_agreed(renewal))
+    if (!all_step(renewal, ADMIN_RENEWAL_ASK) || !is_agreed(renewal))
         return ADMIN_RENEW_REFUSED;
-    if (!all_step(renewal, TORC__WIRE__RENEWAL_STEP__RETIRE) ||
-        !all_step(renewal, TORC__WIRE__RENEWAL_STEP__RESET))
+    if (!all_step(renewal, ADMIN_RENEWAL_RETIRE) || !all_step(renewal, ADMIN_RENEWAL_RESET))
         return ADMIN_RENEW_REFUSED;
     return ADMIN_RENEW_DONE;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/first_map.h"
 #include "admin/client/map.h"
 #include "admin/install/init/compare.h"
 #include "lib/base/assert.h"
@@ -22,27 +23,21 @@ bool admin_saved_exists(const char *profile)
     return status != TORC_NOT_FOUND;
 }
 
-bool admin_saved_write(const char *profile, const Torc__Wire__Init *init, char *ret_reason,
+bool admin_saved_write(const char *profile, struct base_bytes first, char *ret_reason,
                        size_t reason_size)
 {
-    size_t size = torc__wire__init__get_packed_size(init);
-    uint8_t *packed = base_alloc(base_allocator_system(), size);
-    torc__wire__init__pack(init, packed);
-    bool is_written = store_note_write(profile, &note, base_bytes_of(packed, size));
-    if (!is_written)
-        admin_store(ret_reason, reason_size,
-                    "%s/" ADMIN_SAVED_FILE
-                    " cannot be written: %s. No node has changed; the profile "
-                    "must be a directory that `init` can write to",
-                    profile, strerror(errno));
-    base_free(base_allocator_system(), packed, size);
-    return is_written;
+    return store_note_write(profile, &note, first) ||
+           admin_fail_into(ret_reason, reason_size,
+                           "%s/" ADMIN_SAVED_FILE
+                           " cannot be written: %s. No node has changed; the profile "
+                           "must be a directory that `init` can write to",
+                           profile, strerror(errno));
 }
 
-/* False: the message is no first map that `init` makes. */
-static bool describe(const Torc__Wire__Map *message, struct admin_map_spec *spec)
+/* False: the bytes are no first map that `init` makes. */
+static bool describe(struct base_bytes first, struct admin_map_spec *spec)
 {
-    struct cluster_map *map = admin_map_read(message);
+    struct cluster_map *map = admin_first_map_decode(first);
     bool is_valid = map != NULL && admin_map_is_whole(map) &&
                     map->feature_level <= TORC_LEVEL_MAX && map->version == 1;
     if (is_valid) {
@@ -63,16 +58,11 @@ static bool describe(const Torc__Wire__Map *message, struct admin_map_spec *spec
 int admin_saved_read(const char *profile, const struct wire_id *cluster,
                      struct admin_saved *ret_saved)
 {
-    struct base_bytes contents;
-    ret_saved->init = NULL;
-    enum torc_status status = store_note_read(profile, &note, &contents);
+    ret_saved->first = base_bytes_of(NULL, 0);
+    enum torc_status status = store_note_read(profile, &note, &ret_saved->first);
     if (status == TORC_NOT_FOUND)
         return 0;
-    if (status == TORC_OK) {
-        ret_saved->init = torc__wire__init__unpack(NULL, contents.size, contents.data);
-        store_note_free(contents);
-    }
-    if (ret_saved->init != NULL && describe(ret_saved->init->map, &ret_saved->spec) &&
+    if (status == TORC_OK && describe(ret_saved->first, &ret_saved->spec) &&
         memcmp(&ret_saved->spec.cluster, cluster, sizeof(*cluster)) == 0)
         return 0;
     admin_saved_free(ret_saved);
@@ -91,14 +81,15 @@ int admin_saved_remove(const char *profile)
 
 void admin_saved_free(struct admin_saved *saved)
 {
-    torc__wire__init__free_unpacked(saved->init, NULL);
-    saved->init = NULL;
+    if (saved->first.data != NULL)
+        store_note_free(saved->first);
+    saved->first = base_bytes_of(NULL, 0);
 }
 
 struct admin_text admin_saved_compare(const struct admin_saved *saved,
                                       const struct admin_map_spec *spec)
 {
-    struct cluster_map *given, *first = admin_map_read(saved->init->map);
+    struct cluster_map *given, *first = admin_first_map_decode(saved->first);
     const char *flaw = admin_map_make(spec, &given);
     TORC_ASSERT(flaw == NULL);
     const struct admin_text differences = admin_map_compare(first, given);

@@ -20,13 +20,13 @@
     ", and run `init` again"
 
 struct admin_saved {
-    Torc__Wire__Init *init;     /* The map, and when it was made. NULL: there is no file. */
+    struct base_bytes first;    /* As in admin/client/first_map.h. Empty: there is no file. */
     struct admin_map_spec spec; /* Describes that map. */
 };
 
 bool admin_saved_exists(const char *profile);
 /* The file is durable if it returns true. */
-bool admin_saved_write(const char *profile, const Torc__Wire__Init *init, char *ret_reason,
+bool admin_saved_write(const char *profile, struct base_bytes first, char *ret_reason,
                        size_t reason_size);
 /* These two return 0, or the exit status after they have printed what is wrong. */
 int admin_saved_read(const char *profile, const struct wire_id *cluster,

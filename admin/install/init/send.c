@@ -5,6 +5,7 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/births.h"
+#include "admin/client/first_map.h"
 #include "admin/client/map.h"
 #include "admin/client/numbers.h"
 #include "admin/client/target.h"
@@ -13,33 +14,7 @@
 #include "admin/install/init/survey.h"
 #include "lib/base/version.h"
 
-enum { TRY_MS = 2000, PAUSE_MS = 50, QUIET_MS = 5000, YOUNG_MS_MAX = 6000, RESTART_MS_MIN = 10000 };
-
-/* Sends the first map to a node. Returns true if the node accepts it. Otherwise writes the reason,
- * and sets *ret_final if another try cannot help. */
-static bool node_send(struct admin_caller *caller, const struct cluster_map_node *node,
-                      const Torc__Wire__Init *first, bool *ret_final, char *ret_reason,
-                      size_t reason_size)
-{
-    struct admin_question question = {.address = node->address,
-                                      .type = WIRE_TYPE_INIT,
-                                      .body = &first->base,
-                                      .timeout_ms = TRY_MS};
-    *ret_final = false;
-    enum torc_status status = admin_caller_ask(caller, &question, NULL);
-    if (status != TORC_OK) {
-        return admin_fail_into(ret_reason, reason_size, "node %u at %s: %s", node->id,
-                               node->address, admin_caller_failure(caller, status));
-    }
-    const Torc__Wire__Result *result = admin_caller_result(caller);
-    bool good = result->status == TORC_OK;
-    if (!good) {
-        admin_store(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address,
-                    result->text[0] != '\0' ? result->text : torc_status_text(result->status));
-        *ret_final = result->status != TORC_BUSY && result->status != TORC_TIMEOUT;
-    }
-    return good;
-}
+enum { PAUSE_MS = 50, QUIET_MS = 5000, YOUNG_MS_MAX = 6000, RESTART_MS_MIN = 10000 };
 
 /* Nodes that start need some seconds, even if the caller's deadline is shorter. */
 static struct admin_sending extended(const struct admin_sending *sending, uint64_t least_ms)
@@ -70,12 +45,12 @@ static bool wait_to_retry(const struct admin_sending *sending)
  * differs from the one given, and what the operator can do. */
 static void explain_existing(struct admin_caller *caller, const struct admin_map_spec *spec,
                              const struct admin_survey_answer *answers, uint32_t at,
-                             const Torc__Wire__Init *first, char *reason, size_t reason_size)
+                             struct base_bytes first, char *reason, size_t reason_size)
 {
     struct admin_text differences = {""};
     struct cluster_map *existing = admin_target_map_of(caller, spec->nodes[at].address);
     if (existing != NULL) {
-        struct cluster_map *given = admin_map_read(first->map);
+        struct cluster_map *given = admin_first_map_decode(first);
         differences = admin_map_compare(existing, given);
         admin_map_free(given);
         admin_map_free(existing);
@@ -106,7 +81,7 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
  * the reason if a node does not accept it. */
 static bool nodes_send(struct admin_caller *caller, const struct admin_map_spec *spec,
                        const struct admin_survey_answer *answers, bool initialised,
-                       const Torc__Wire__Init *first, const struct admin_sending *sending,
+                       struct base_bytes first, const struct admin_sending *sending,
                        char *ret_reason, size_t reason_size)
 {
     for (uint32_t i = 0; i < spec->node_count; i++) {
@@ -115,7 +90,10 @@ static bool nodes_send(struct admin_caller *caller, const struct admin_map_spec 
             continue;
         const struct admin_sending storing = extended(sending, initialised ? 0 : sending->store_ms);
         struct admin_wait wait = wait_of(&storing);
-        while (!node_send(caller, &spec->nodes[i], first, &final, ret_reason, reason_size)) {
+        for (const char *flaw; (flaw = admin_first_map_send(caller, spec->nodes[i].address, first,
+                                                            &final)) != NULL;) {
+            admin_store(ret_reason, reason_size, "node %u at %s: %s", spec->nodes[i].id,
+                        spec->nodes[i].address, flaw);
             if (final && initialised)
                 explain_existing(caller, spec, answers, i, first, ret_reason, reason_size);
             if (final || !admin_wait_next(&wait))
@@ -149,12 +127,12 @@ enum outcome { ACCEPTED, OTHER_MAP, FAILED };
 /* A node that has a map changes nothing, and only says whether this is the same map. So those nodes are
  * asked first: no other node may store a number or a map if they refuse. */
 static enum outcome map_send(const struct admin_map_spec *spec,
-                             const struct admin_survey_answer *answers,
-                             const Torc__Wire__Init *first, const struct admin_sending *sending,
-                             char *ret_reason, size_t reason_size)
+                             const struct admin_survey_answer *answers, struct base_bytes first,
+                             const struct admin_sending *sending, char *ret_reason,
+                             size_t reason_size)
 {
     struct admin_caller *caller = admin_caller_new(&spec->cluster);
-    bool must_save = sending->profile != NULL && sending->saved == NULL;
+    bool must_save = sending->profile != NULL && sending->saved.size == 0;
     enum outcome outcome = FAILED;
     if (!nodes_send(caller, spec, answers, true /* initialised */, first, sending, ret_reason,
                     reason_size))
@@ -179,8 +157,8 @@ static enum outcome new_map_send(const struct admin_map_spec *spec,
                                  size_t reason_size)
 {
     static struct admin_map_spec levelled;
-    Torc__Wire__Init first = TORC__WIRE__INIT__INIT;
-    first.made_ms =
+    struct base_builder first = base_builder_empty(base_allocator_system());
+    uint64_t made_ms =
         admin_survey_made_ms(spec, answers, spec->made_ms != 0 ? spec->made_ms : admin_unix_ms());
     levelled = *spec;
     for (uint32_t i = 0; i < spec->node_count; i++) {
@@ -193,11 +171,12 @@ static enum outcome new_map_send(const struct admin_map_spec *spec,
          outcome == OTHER_MAP && levelled.feature_level >= TORC_LEVEL_MIN &&
          admin_map_make(&levelled, &map) == NULL;
          levelled.feature_level--) {
-        first.map = admin_map_message(map);
-        outcome = map_send(spec, answers, &first, sending, ret_reason, reason_size);
-        torc__wire__map__free_unpacked(first.map, NULL);
+        admin_first_map_encode(map, made_ms, &first);
         admin_map_free(map);
+        outcome =
+            map_send(spec, answers, base_builder_bytes(&first), sending, ret_reason, reason_size);
     }
+    base_builder_fini(&first);
     return outcome;
 }
 
@@ -224,7 +203,7 @@ int admin_init_send(const struct admin_map_spec *spec, const struct admin_sendin
     if (verdict != ADMIN_SURVEY_FITS)
         return 1;
     enum outcome outcome =
-        sending->saved != NULL
+        sending->saved.size > 0
             ? map_send(spec, answers, sending->saved, sending, ret_reason, reason_size)
             : new_map_send(spec, answers, sending, ret_reason, reason_size);
     return outcome == ACCEPTED ? 0 : 1;

@@ -14,8 +14,8 @@ struct admin_sending {
     uint64_t store_ms;
     bool (*stop)(void *context);
     void *context;
-    const char *profile;           /* Not NULL: the map is saved there before any node changes. */
-    const Torc__Wire__Init *saved; /* Not NULL: this map is sent, and `spec` describes it. */
+    const char *profile;     /* Not NULL: the map is saved there before any node changes. */
+    struct base_bytes saved; /* Not empty: this first map is sent, and `spec` describes it. */
 };
 
 /*

@@ -4,10 +4,10 @@
 #include <time.h>
 
 #include "admin/cli/text.h"
+#include "admin/client/births.h"
 #include "admin/client/call.h"
 #include "admin/client/target.h"
 #include "lib/base/version.h"
-#include "lib/wire/torc.pb-c.h"
 
 enum {
     SURVEY_TIMEOUT_MS = 2000,
@@ -18,46 +18,42 @@ enum {
 static void node_ask(struct admin_caller *caller, const struct cluster_map_node *node,
                      struct admin_survey_answer *ret_answer)
 {
-    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     struct wire_envelope envelope;
-    Torc__Wire__StatusReply *reply;
+    const struct admin_node_report *report;
     memset(ret_answer, 0, sizeof(*ret_answer));
-    ret_answer->status = admin_caller_ask_status(caller, node->address, 0 /* node */, &request,
-                                                 SURVEY_TIMEOUT_MS, &envelope, &reply);
+    ret_answer->status = admin_caller_ask_report(caller, node->address, 0 /* node */,
+                                                 SURVEY_TIMEOUT_MS, &envelope, &report);
     if (ret_answer->status != TORC_OK) {
         ret_answer->failure = admin_caller_failure(caller, ret_answer->status);
         return;
     }
-    if (reply->storage.len != WIRE_ID_SIZE || !cluster_label_fits(reply->host, CLUSTER_HOST_SIZE) ||
-        !cluster_label_fits(reply->zone, CLUSTER_ZONE_SIZE)) {
+    if (!report->has_storage || !cluster_label_fits(report->host, CLUSTER_HOST_SIZE) ||
+        !cluster_label_fits(report->zone, CLUSTER_ZONE_SIZE)) {
         ret_answer->status = TORC_MALFORMED;
     } else {
         ret_answer->cluster = envelope.cluster;
-        memcpy(ret_answer->storage.bytes, reply->storage.data, WIRE_ID_SIZE);
-        ret_answer->node = reply->node;
-        ADMIN_STORE(ret_answer->host, "%s", reply->host);
-        ADMIN_STORE(ret_answer->zone, "%s", reply->zone);
-        ret_answer->initialised = reply->initialised;
-        ret_answer->uptime_ms = reply->uptime_ms;
-        ret_answer->level_max = reply->level_max;
-        ret_answer->level = reply->level;
+        ret_answer->storage = report->storage;
+        ret_answer->node = report->node;
+        ADMIN_STORE(ret_answer->host, "%s", report->host);
+        ADMIN_STORE(ret_answer->zone, "%s", report->zone);
+        ret_answer->initialised = report->initialised;
+        ret_answer->uptime_ms = report->uptime_ms;
+        ret_answer->level_max = report->level_max;
+        ret_answer->level = report->level;
     }
-    torc__wire__status_reply__free_unpacked(reply, NULL);
+    admin_report_free(report);
 }
 
 /* Asks for the facts that the answer to MAP_REQUEST has beside the map. */
 static void birth_ask(struct admin_caller *caller, const struct cluster_map_node *node,
                       struct admin_survey_answer *answer)
 {
-    Torc__Wire__MapReply *reply;
-    answer->status =
-        admin_caller_ask_map(caller, node->address, ADMIN_WITHOUT_MAP, SURVEY_TIMEOUT_MS, &reply);
-    if (answer->status != TORC_OK)
-        return;
-    answer->made_ms = reply->made_ms;
-    answer->birth = reply->first_entry_hash;
-    answer->heard_node = reply->heard_node;
-    torc__wire__map_reply__free_unpacked(reply, NULL);
+    const struct admin_origin origin =
+        admin_origin_ask(caller, node->address, SURVEY_TIMEOUT_MS, NULL /* known */);
+    answer->status = origin.status;
+    answer->made_ms = origin.birth.made_ms;
+    answer->birth = origin.birth.hash;
+    answer->heard_node = origin.heard_node;
 }
 
 struct asking {

@@ -13,7 +13,6 @@ cc_library(
         "//admin/cli",
         "//admin/client",
         "//admin/configure/access:admission",
-        "//admin/configure/access:record",
         "//admin/configure/trust",
         "//admin/configure/user",
         "//admin/install/cluster",

@@ -1,20 +1,20 @@
 #include "admin/install/rotate/callers.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/text.h"
-
-enum { ASK_MS = 2000 };
+#include "admin/client/services.h"
 
 struct survey {
     const struct admin_rotate *rotation;
-    Torc__Wire__Diagnostics *answers[CLUSTER_MAP_NODES_MAX];
+    struct admin_node_callers answers[CLUSTER_MAP_NODES_MAX];
 };
 
-static const Torc__Wire__StatusReply *status_of(const struct admin_rotate *rotation, size_t index)
+static const struct admin_node_report *status_of(const struct admin_rotate *rotation, size_t index)
 {
     const struct cluster_map_node *node = &rotation->map.nodes[index];
-    return admin_rotate_has_node(rotation, node) ? admin_status_reply(&rotation->status, node->id)
+    return admin_rotate_has_node(rotation, node) ? admin_status_report(&rotation->status, node->id)
                                                  : NULL;
 }
 
@@ -23,8 +23,7 @@ static void ask_node(struct admin_caller *caller, size_t index, void *context)
     struct survey *survey = context;
     const struct cluster_map_node *node = &survey->rotation->map.nodes[index];
     if (status_of(survey->rotation, index) != NULL)
-        (void)!admin_caller_ask_diagnostics(caller, node->address, true /* wants_callers */, ASK_MS,
-                                            &survey->answers[index]);
+        survey->answers[index] = admin_node_callers_ask(caller, node->address);
 }
 
 const char *admin_rotate_holder(enum access_role role)
@@ -74,26 +73,19 @@ static bool is_left_out(const struct admin_rotate *rotation,
     return caller->key != NULL && admin_rotate_leaves_out(rotation, caller->key);
 }
 
-static void visit_one(struct admin_rotate *rotation, const Torc__Wire__KeyedCaller *told,
+static void visit_one(struct admin_rotate *rotation, const struct net_caller *facts,
                       admin_rotate_visit *visit, void *context)
 {
-    char address[WIRE_ROUTER_TEXT_SIZE];
-    struct net_caller facts = {0};
-    if (told->key.len != NET_KEY_SIZE)
-        return;
-    memcpy(facts.key.bytes, told->key.data, NET_KEY_SIZE);
-    (void)net_caller_take_notice(&facts, base_bytes_of(told->trusted.data, told->trusted.len));
-    ADMIN_STORE(facts.address, "%.*s", NET_CALLER_ADDRESS_SIZE - 1,
-                wire_router_text_copy(told->address, address));
-    const struct access_key *key = access_record_find_key(&rotation->users.record, facts.key.bytes);
+    const struct access_key *key =
+        access_record_find_key(&rotation->users.record, facts->key.bytes);
     /* Otherwise its key was revoked a moment ago. */
-    if (key == NULL && !net_cluster_file_lists(&admin_keys()->file, &facts.key))
+    if (key == NULL && !net_cluster_file_lists(&admin_keys()->file, &facts->key))
         return;
     struct admin_text name = admin_text(
         "%s at %s (%s%s%s)", admin_rotate_holder(key != NULL ? key->role : ACCESS_ROLE_CLUSTER),
-        facts.address, key != NULL ? "key '" : "cluster key", key != NULL ? key->name : "",
+        facts->address, key != NULL ? "key '" : "cluster key", key != NULL ? key->name : "",
         key != NULL ? "'" : "");
-    const struct admin_rotate_caller caller = {&facts, key, name.text};
+    const struct admin_rotate_caller caller = {facts, key, name.text};
     if (!is_left_out(rotation, &caller))
         visit(rotation, &caller, context);
 }
@@ -105,15 +97,15 @@ bool admin_rotate_callers(struct admin_rotate *rotation, admin_rotate_visit *vis
     admin_ask_each(&rotation->map.cluster, rotation->map.node_count, ask_node, &survey);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        const Torc__Wire__StatusReply *status = status_of(rotation, at);
-        Torc__Wire__Diagnostics *answer = survey.answers[at];
-        if (status != NULL && (answer == NULL || status->uptime_ms < NET_CALLER_RECENT_MS))
+        const struct admin_node_report *status = status_of(rotation, at);
+        const struct admin_node_callers *answer = &survey.answers[at];
+        if (status != NULL && (!answer->has_answer || status->uptime_ms < NET_CALLER_RECENT_MS))
             admin_rotate_wait_for(rotation, "node %u at %s cannot tell yet who uses it", node->id,
                                   node->address);
-        is_known &= answer == NULL || answer->knows_callers;
-        for (size_t i = 0; answer != NULL && i < answer->n_callers; i++)
-            visit_one(rotation, answer->callers[i], visit, context);
-        torc__wire__diagnostics__free_unpacked(answer, NULL);
+        is_known &= !answer->has_answer || answer->is_known;
+        for (size_t i = 0; i < answer->count; i++)
+            visit_one(rotation, &answer->list[i], visit, context);
+        free(answer->list);
     }
     return is_known;
 }

@@ -20,8 +20,8 @@ static int check_reports(struct admin_rotate *rotation)
     admin_rotate_need_routers(rotation);
     for (size_t i = 0; i < rotation->routers.count; i++) {
         const struct admin_router *router = &rotation->routers.list[i];
-        if (admin_rotate_has_router(rotation, router) && router->report->old_logins != NULL &&
-            router->report->old_logins->users_version < rotation->users.record.version)
+        if (admin_rotate_has_router(rotation, router) && router->report->logins != NULL &&
+            router->report->logins->users_version < rotation->users.record.version)
             admin_rotate_wait_for(rotation,
                                   "the router at %s has not reported the newest users yet",
                                   router->address);
@@ -33,7 +33,7 @@ static int check_reports(struct admin_rotate *rotation)
 static struct admin_text old_logins_text(const struct admin_rotate *rotation,
                                          const struct admin_router *router, bool with_past)
 {
-    const Torc__Wire__OldLogins *old = router->report->old_logins;
+    const struct admin_old_logins *old = router->report->logins;
     struct admin_text text = {""};
     if (!admin_rotate_has_router(rotation, router) || rotation->users.record.user_count == 0)
         return text;

@@ -4,8 +4,9 @@
  */
 #include <string.h>
 
+#include "admin/client/access.h"
+#include "admin/client/births.h"
 #include "admin/configure/access/admission.h"
-#include "admin/configure/access/record.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/install/cluster/commands.h"
@@ -96,16 +97,13 @@ static void probe_node(struct admin_caller *caller, size_t index, void *context)
 {
     const struct probe *probe = context;
     const struct cluster_map_node *node = &probe->rotation->map.nodes[index];
-    Torc__Wire__MapReply *reply;
     probe->results[index] = PROBE_PASSES;
     if (!admin_rotate_has_node(probe->rotation, node))
         return;
     admin_caller_use_keys(caller, &probe->keys);
     enum torc_status status =
-        admin_caller_ask_map(caller, node->address, ADMIN_WITHOUT_MAP, ASK_MS, &reply);
-    if (status == TORC_OK)
-        torc__wire__map_reply__free_unpacked(reply, NULL);
-    else
+        admin_origin_ask(caller, node->address, ASK_MS, NULL /* known */).status;
+    if (status != TORC_OK)
         probe->results[index] = admin_caller_failure_kind(caller, status) == ADMIN_FAILURE_STRANGER
                                     ? PROBE_REFUSED
                                     : PROBE_FAILS;
@@ -136,12 +134,12 @@ static void need_nodes(struct admin_rotate *rotation)
 {
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        const Torc__Wire__StatusReply *reply = admin_status_reply(&rotation->status, node->id);
+        const struct admin_node_report *report = admin_status_report(&rotation->status, node->id);
         if (admin_rotate_has_node(rotation, node) &&
-            (reply == NULL || reply->access_stored_version < rotation->users.record.version))
+            (report == NULL || report->access_stored_version < rotation->users.record.version))
             admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address,
-                                  reply == NULL ? "does not answer"
-                                                : "has not stored the newest access keys");
+                                  report == NULL ? "does not answer"
+                                                 : "has not stored the newest access keys");
     }
 }
 
@@ -154,7 +152,7 @@ static void need_new_key(struct admin_rotate *rotation, const struct keys *keys,
     probe_all(rotation, &keys->new[CLUSTER], listener, results);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
-        if (results[at] != PROBE_PASSES && admin_status_reply(&rotation->status, node->id) != NULL)
+        if (results[at] != PROBE_PASSES && admin_status_report(&rotation->status, node->id) != NULL)
             admin_rotate_wait_for(rotation, "node %u at %s %s", node->id, node->address, lack);
     }
 }
@@ -223,16 +221,14 @@ static int make_keys(const struct admin_rotate_folder *folder)
 static int admit(const struct admin_rotate *rotation, const struct keys *keys)
 {
     static struct admin_access_survey survey;
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct admin_admission plan;
     uint64_t version = 0;
     int code = 0;
     admin_admission_init(&plan, &rotation->users.record);
     admin_admission_add_key(&plan, &keys->new[ROUTER].public_half, ACCESS_ROLE_ROUTER);
     admin_admission_add_key(&plan, &keys->new[ADMIN].public_half, ACCESS_ROLE_ADMIN);
-    if (plan.change.n_add_keys > 0 &&
-        admin_access_change(rotation->users.map, &plan.change, text, &version) != TORC_OK)
-        code = admin_fail("%s", text);
+    if (plan.edit.add_count > 0)
+        code = admin_outcome_check(admin_access_send(rotation->users.map, plan.edit, &version));
     admin_admission_fini(&plan);
     if (code == 0 && version > 0) {
         (void)admin_access_await(rotation->users.map, version, &survey); /* Step 2 checks it. */
@@ -349,32 +345,30 @@ static int check_switched(struct admin_rotate *rotation)
 }
 
 /* The names are borrowed from the record. */
-static Torc__Wire__ChangeAccess revocation_of(const struct admin_rotate *rotation,
+static struct admin_access_edit revocation_of(const struct admin_rotate *rotation,
                                               const struct keys *keys)
 {
-    static char *names[ACCESS_KEYS_MAX];
+    static const char *names[ACCESS_KEYS_MAX];
     const struct access_record *record = &rotation->users.record;
-    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
-    change.revoke_keys = names;
+    struct admin_access_edit change = {.revoke_names = names};
     for (uint32_t i = 0; i < record->key_count; i++) {
         if (is_old(keys, &record->keys[i]))
-            names[change.n_revoke_keys++] = (char *)(uintptr_t)record->keys[i].name;
+            names[change.revoke_count++] = record->keys[i].name;
     }
     return change;
 }
 
 static int lock_old_out(struct admin_rotate *rotation)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct net_cluster_file file = admin_keys()->file;
     struct keys keys;
     uint64_t version;
     if (keys_read(rotation, &keys) != 0)
         return 1;
-    Torc__Wire__ChangeAccess change = revocation_of(rotation, &keys);
+    struct admin_access_edit change = revocation_of(rotation, &keys);
     struct admin_text names = {""};
-    for (size_t i = 0; i < change.n_revoke_keys; i++)
-        admin_text_add(&names, ", the access key '%s'", change.revoke_keys[i]);
+    for (size_t i = 0; i < change.revoke_count; i++)
+        admin_text_add(&names, ", the access key '%s'", change.revoke_names[i]);
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                "This locks out the old cluster key%s, and so all older copies of the profile.",
                names.text);
@@ -384,9 +378,9 @@ static int lock_old_out(struct admin_rotate *rotation)
                    "These nodes cannot tell whether all routers have the new key.");
     if (!admin_agree("Lock them out?"))
         return 1;
-    if (change.n_revoke_keys > 0 &&
-        admin_access_change(rotation->users.map, &change, text, &version) != TORC_OK)
-        return admin_fail("%s", text);
+    if (change.revoke_count > 0 &&
+        admin_outcome_check(admin_access_send(rotation->users.map, change, &version)) != 0)
+        return 1;
     file.keys[0] = keys.new[CLUSTER].public_half;
     file.key_count = 1;
     return cluster_file_write(rotation, &file);
@@ -402,17 +396,18 @@ static int check_refused(struct admin_rotate *rotation)
         return 1;
     need_nodes(rotation);
     need_callers(rotation, visit_trusting_old, &keys);
-    const Torc__Wire__ChangeAccess back = revocation_of(rotation, &keys);
-    for (size_t i = 0; i < back.n_revoke_keys; i++)
+    const struct admin_access_edit back = revocation_of(rotation, &keys);
+    for (size_t i = 0; i < back.revoke_count; i++)
         admin_rotate_wait_for(rotation,
                               "somebody has added an old key again: `torc-admin access revoke %s`",
-                              back.revoke_keys[i]);
+                              back.revoke_names[i]);
     /* Silence proves nothing: the node must say that it refuses the key. */
     probe_all(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, results);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         const struct cluster_map_node *node = &rotation->map.nodes[at];
         if (admin_rotate_has_node(rotation, node) &&
-            admin_status_reply(&rotation->status, node->id) != NULL && results[at] != PROBE_REFUSED)
+            admin_status_report(&rotation->status, node->id) != NULL &&
+            results[at] != PROBE_REFUSED)
             admin_rotate_wait_for(rotation, "node %u at %s does not refuse the old cluster key",
                                   node->id, node->address);
     }

@@ -3,8 +3,8 @@
 #include <stdarg.h>
 #include <strings.h>
 
+#include "admin/client/access.h"
 #include "admin/client/map.h"
-#include "admin/configure/access/record.h"
 #include "admin/cli/report.h"
 #include "admin/client/names.h"
 #include "admin/install/cluster/hosts.h"

@@ -34,7 +34,7 @@ struct stop {
 static bool has_router(const void *context, const struct admin_router *router)
 {
     const struct stop *stop = context;
-    const Torc__Wire__RouterReport *report = router->report;
+    const struct admin_router_report *report = router->report;
     char name[NET_ADDRESS_HOST_SIZE] = "";
     (void)gethostname(name, sizeof(name) - 1);
     if (strcmp(report->host, name) != 0 ||
@@ -101,7 +101,7 @@ static const char *addresses_of(const struct stop *stop, char list[ADDRESSES_SIZ
 static bool awaits_name(const struct stop *stop, struct admin_wait *wait)
 {
     const struct admin_status *status = &stop->view.status;
-    for (size_t i = 0; i < status->count && status->nodes[0].reply == NULL; i++) {
+    for (size_t i = 0; i < status->count && status->nodes[0].report == NULL; i++) {
         const struct admin_status_node *node = &status->nodes[i];
         if (node->reason == NULL || !admin_name_may_cure(node->address, node->failure) ||
             admin_wait_is_over(wait))

@@ -43,29 +43,30 @@ json_t *admin_console_text(const char *text)
 /* ---- Nodes ---- */
 
 /* A node that takes part in nothing lacks the counters, which are null then. */
-static json_t *counter_json(const Torc__Wire__StatusReply *reply, const char *name)
+static json_t *counter_json(const struct admin_node_report *report, const char *name)
 {
-    for (size_t i = 0; i < reply->n_counters; i++) {
-        if (strcmp(reply->counters[i]->name, name) == 0)
-            return admin_json_count(reply->counters[i]->value);
+    for (size_t i = 0; i < report->counter_count; i++) {
+        if (strcmp(report->counters[i].name, name) == 0)
+            return admin_json_count(report->counters[i].value);
     }
     return json_null();
 }
 
-static void reply_add(json_t *json, const Torc__Wire__StatusReply *reply)
+static void report_add(json_t *json, const struct admin_node_report *report)
 {
     static const char *const counters[] = {"requests", "memory_resident", "memory_budget"};
     json_t *commits = json_array();
-    for (size_t i = 0; i < reply->n_commit_counts; i++)
-        json_array_append_new(commits, admin_json_count(reply->commit_counts[i]));
+    for (size_t i = 0; i < report->commit_bucket_count; i++)
+        json_array_append_new(commits, admin_json_count(report->commit_counts[i]));
     ADMIN_JSON_SET(json, "commit_counts", commits);
     for (size_t i = 0; i < sizeof(counters) / sizeof(counters[0]); i++)
-        ADMIN_JSON_SET(json, counters[i], counter_json(reply, counters[i]));
-    ADMIN_JSON_SET(json, "version", admin_console_text(admin_status_version(reply).text),
-                   "commit_us", reply->commit_us, "incarnation", reply->incarnation, "uptime_ms",
-                   reply->uptime_ms, "log_bytes", reply->log_bytes, "log_syncs", reply->log_syncs,
-                   "disk_free_bytes", reply->disk_free_bytes, "disk_needed_bytes",
-                   reply->disk_needed_bytes, "disk_ms", reply->disk_ms, "link_ms", reply->link_ms);
+        ADMIN_JSON_SET(json, counters[i], counter_json(report, counters[i]));
+    ADMIN_JSON_SET(json, "version", admin_console_text(report->version), "commit_us",
+                   report->commit_us, "incarnation", report->incarnation, "uptime_ms",
+                   report->uptime_ms, "log_bytes", report->log_bytes, "log_syncs",
+                   report->log_syncs, "disk_free_bytes", report->disk_free_bytes,
+                   "disk_needed_bytes", report->disk_needed_bytes, "disk_ms", report->disk_ms,
+                   "link_ms", report->link_ms);
 }
 
 /* Adds from when on the cluster replaces an unreachable node by itself. The leader of shard 0 decides that. */
@@ -73,12 +74,11 @@ static void deadline_add(json_t *json, const struct admin_status *status, uint32
                          uint64_t at_ms)
 {
     enum { UNLISTED_MS = 3000 }; /* A node lists a peer as silent only after this time. */
-    const Torc__Wire__StatusReply *judge =
-        admin_status_leader(status, CLUSTER_PLACEMENT_GROUP).reply;
+    const struct admin_node_report *judge = admin_status_judge(status);
     if (judge == NULL)
         return;
 
-    uint64_t silent_ms = admin_status_unheard_ms(judge, id);
+    uint64_t silent_ms = admin_report_unheard_ms(judge, id);
     if (silent_ms == 0 && !admin_json_get_truth(json, "answers"))
         silent_ms = UNLISTED_MS;
     if (silent_ms == 0 || judge->replace_after_ms == 0)
@@ -90,16 +90,16 @@ static void deadline_add(json_t *json, const struct admin_status *status, uint32
 static json_t *node_json(const struct admin_status *status, const struct cluster_map_node *node,
                          uint64_t at_ms)
 {
-    const Torc__Wire__StatusReply *reply = admin_status_reply(status, node->id);
+    const struct admin_node_report *report = admin_status_report(status, node->id);
     json_t *json =
         ADMIN_JSON("node", node->id, "address", admin_console_text(node->address), "state",
                    node->state == CLUSTER_NODE_ACTIVE     ? "active"
                    : node->state == CLUSTER_NODE_DRAINING ? "draining"
                                                           : "leaving",
-                   "answers", json_boolean(reply != NULL), "host", admin_json_label(node->host),
+                   "answers", json_boolean(report != NULL), "host", admin_json_label(node->host),
                    "zone", admin_json_label(node->zone));
-    if (reply != NULL)
-        reply_add(json, reply);
+    if (report != NULL)
+        report_add(json, report);
     deadline_add(json, status, node->id, at_ms);
     return json;
 }
@@ -108,26 +108,28 @@ static json_t *node_json(const struct admin_status *status, const struct cluster
 
 static json_t *shard_json(const struct admin_view *view, const struct cluster_map_group *group)
 {
-    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(&view->status, group->id).replica;
-    const Torc__Wire__ReplicaStatus *size = leader != NULL && leader->knows_keys ? leader : NULL;
+    const struct admin_shard shard = admin_view_shard(view, group->id);
+    const struct admin_replica_report *leader = shard.leader;
+    const struct admin_replica_report *size = leader != NULL && leader->knows_keys ? leader : NULL;
     json_t *replicas = json_array();
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct cluster_map_replica *replica = &group->replicas[i];
-        const Torc__Wire__ReplicaStatus *said = admin_view_replica(view, replica);
-        bool lags = said != NULL && leader != NULL && leader->decided > said->applied;
-        if (size == NULL && said != NULL && said->knows_keys)
+        const struct admin_replica_report *said = admin_view_report_of(view, replica);
+        bool is_reported = said != &admin_unreported;
+        bool lags = is_reported && leader != NULL && leader->decided > said->applied;
+        if (size == NULL && said->knows_keys)
             size = said;
         ADMIN_JSON_APPEND(replicas, "replica", replica->id, "node", replica->node, "votes",
                           json_boolean(group->order == 0 || replica->voter), "leaves",
                           json_boolean(replica->fate != CLUSTER_STAYS), "runs",
-                          json_boolean(said != NULL && !said->lost), "lag",
+                          json_boolean(is_reported && !said->lost), "lag",
                           lags ? leader->decided - said->applied : 0);
     }
     json_t *json = ADMIN_JSON(
         "shard", group->id, "starts", admin_redundancy_group_starts(&view->status, group->id),
         "consensus", admin_consensus_name(group->consensus), "leader",
-        admin_json_number(leader != NULL, admin_status_leader(&view->status, group->id).node),
-        "keys", size == NULL ? json_null() : admin_json_count(size->keys), "bytes",
+        admin_json_number(leader != NULL, shard.leader_node), "keys",
+        size == NULL ? json_null() : admin_json_count(size->keys), "bytes",
         size == NULL ? json_null() : admin_json_number(size->knows_bytes, size->bytes), "replicas",
         replicas);
     admin_redundancy_json_add(json, &view->status, group->id);

@@ -50,10 +50,10 @@ static bool shards_choose(struct txn_asking *asking, const struct cluster_map *m
             shard_choose(asking, map->groups[i].id);
         return true;
     }
-    const Torc__Wire__ReplicaStatus *taken[TXN_SHARDS_MAX / 2];
+    const struct admin_replica_report *taken[TXN_SHARDS_MAX / 2];
     for (size_t count = 0; count < TXN_SHARDS_MAX / 2; count++) {
-        const Torc__Wire__ReplicaStatus *oldest = NULL;
-        for (struct admin_walk at = {0}; admin_status_next_replica(status, &at);) {
+        const struct admin_replica_report *oldest = NULL;
+        for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
             bool is_older = at.replica->lock_age_ms > (oldest == NULL ? 0 : oldest->lock_age_ms);
             for (size_t k = 0; k < count; k++)
                 is_older = is_older && taken[k] != at.replica;
@@ -95,8 +95,7 @@ static json_t *txns_gather(const struct admin_view *view, const json_t *before)
     size_t count = json_array_size(list);
     while (json_array_size(list) > TXNS_SHOWN_MAX)
         json_array_remove(list, json_array_size(list) - 1);
-    for (size_t i = 0; i < answered; i++)
-        torc__wire__txns__free_unpacked(asking.answers[i].txns, NULL);
+    admin_txn_answers_free(asking.answers, answered);
     return ADMIN_JSON("list", list, "count", count, "all_asked", is_whole, "missing", missing);
 }
 
@@ -131,7 +130,7 @@ static void address_renew(struct admin_watch *watch)
 {
     const struct admin_view *view = &watch->view;
     for (uint32_t i = 0; watch->address[0] != '\0' && i < view->map.node_count; i++) {
-        if (view->replies[i] == NULL)
+        if (view->reports[i] == NULL)
             continue;
         ADMIN_STORE(watch->address, "%s", view->map.nodes[i].address);
         admin_cluster_option_add("--nodes", watch->address);

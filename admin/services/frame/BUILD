@@ -5,17 +5,7 @@ package(default_visibility = [
     "//tests:__subpackages__",
 ])
 
-# This part does no I/O, so the recorder's core uses it too.
-cc_library(
-    name = "report",
-    hdrs = ["report.h"],
-    deps = [
-        "//lib/base",
-        "//lib/wire:proto",
-    ],
-)
-
-# Signals, readiness, backoff, the log, and the reports to the nodes.
+# Signals, readiness, backoff, and the log.
 cc_library(
     name = "frame",
     srcs = glob(["*.c"]),
@@ -25,7 +15,6 @@ cc_library(
         "service.h",
     ],
     deps = [
-        ":report",
         "//admin/cli",
         "//admin/client",
         "//lib/base",

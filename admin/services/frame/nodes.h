@@ -1,19 +1,14 @@
 /*
- * admin/services/frame/nodes -- waits for the nodes of a cluster, and sends them the report of a service.
+ * admin/services/frame/nodes -- waits for the nodes of a cluster.
  */
 #ifndef TORC_ADMIN_SERVICES_FRAME_NODES_H
 #define TORC_ADMIN_SERVICES_FRAME_NODES_H
 
 #include "admin/client/target.h"
-#include "admin/services/frame/report.h"
 #include "ring/cluster/map.h"
 
 /* Returns when a node has a map of a level that serves, however long that takes: a service starts with its machine,
  * perhaps before any node. Meanwhile `warn` gets the text for the log, as often as admin_service_warning_is_due allows. */
 void admin_service_await_cluster(const struct admin_target *target, void (*warn)(const char *text));
-
-/* Sends the report to all nodes of the map at once, and waits up to 0.3 s for their answers. The function dials anew
- * each time, so call it at most about once per second. */
-void admin_service_report_send(const struct cluster_map *map, const Torc__Wire__ToolReport *report);
 
 #endif /* TORC_ADMIN_SERVICES_FRAME_NODES_H */

@@ -24,15 +24,7 @@ static uint64_t share_of(const struct recorder_context *context)
 /* The change is made only if the settings are still those of this map. The next map shows the outcome. */
 static void history_set(struct recorder_context *context, uint64_t history, const char *archive)
 {
-    Torc__Wire__SetHistory change = TORC__WIRE__SET_HISTORY__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    change.id = history;
-    change.journal_size_max = share_of(context);
-    change.archive = (char *)(uintptr_t)archive;
-    change.settings_version = context->client.map->settings.version;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_HISTORY;
-    place.set_history = &change;
-    (void)recorder_place(context, &place);
+    cut_place_history(&context->client, history, share_of(context), archive);
 }
 
 /* Replicas that move change the share again and again. So a limit that is a little too low stays. */

@@ -192,16 +192,10 @@ int admin_history_record_once(struct admin_view *view, const char *archive,
 
 int admin_history_end(struct admin_view *view)
 {
-    Torc__Wire__SetHistory change = TORC__WIRE__SET_HISTORY__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     if (view->map.settings.history.id == 0)
         return 0;
-    change.id = view->map.settings.history.id;
-    change.ends = true;
-    change.settings_version = view->map.settings.version;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_HISTORY;
-    place.set_history = &change;
-    return admin_settings_change(view, &place);
+    return admin_outcome_check(
+        admin_settings_send(view, admin_change_end_history(&view->map.settings)));
 }
 
 static int stop(struct admin_view *view)

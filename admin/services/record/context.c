@@ -13,16 +13,6 @@ void recorder_note(const struct recorder_context *context, const char *event, bo
     context->config.note(context->config.context, event, is_warning, text);
 }
 
-uint64_t recorder_place(struct recorder_context *context, Torc__Wire__Place *place)
-{
-    const struct cluster_map_group *placement = &context->client.map->groups[0];
-    place->id = ++context->client.question;
-    for (uint32_t r = 0; r < placement->replica_count; r++)
-        (void)cut_send(&context->client, placement->replicas[r].node, WIRE_TYPE_PLACE,
-                       &place->base);
-    return place->id;
-}
-
 /* ---- The archive ---- */
 
 void admin_record_job_run(struct admin_record_job *job, struct admin_objects *objects)

@@ -27,9 +27,6 @@ struct recorder_context {
 void recorder_note(const struct recorder_context *context, const char *event, bool is_warning,
                    const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* Asks for a change of the map. Only the leader of the placement group acts on it. Returns the id of its RESULT. */
-uint64_t recorder_place(struct recorder_context *context, Torc__Wire__Place *place);
-
 /* ---- The archive ---- */
 
 /* Copies the bytes, and lends the job to the driver. */

@@ -148,7 +148,7 @@ void recorder_damage_recorded(struct recorder_damage *damage,
     }
 }
 
-void recorder_damage_report(const struct recorder_damage *damage, Torc__Wire__ToolReport *report)
+void recorder_damage_report(const struct recorder_damage *damage, struct admin_tool_report *report)
 {
     TORC_ASSERT(damage->is_healing || damage->harmed_count == 0);
     report->is_damaged = damage->is_healing;
@@ -167,5 +167,5 @@ void recorder_damage_report(const struct recorder_damage *damage, Torc__Wire__To
     if (damage->is_healing)
         report->point = report->point_ms = report->oldest_ms = 0;
     if (report->trouble[0] == '\0')
-        report->trouble = (char *)(uintptr_t)(damage->is_healing ? damage->cause : damage->refusal);
+        report->trouble = damage->is_healing ? damage->cause : damage->refusal;
 }

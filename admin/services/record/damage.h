@@ -45,6 +45,6 @@ bool recorder_damage_breaks(const struct recorder_damage *damage,
                             const struct admin_history_head *head);
 
 /* Narrows the report to the points that no known damage harms. The report borrows a text. */
-void recorder_damage_report(const struct recorder_damage *damage, Torc__Wire__ToolReport *report);
+void recorder_damage_report(const struct recorder_damage *damage, struct admin_tool_report *report);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_DAMAGE_H */

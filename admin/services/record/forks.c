@@ -68,23 +68,8 @@ static void closure_store(struct recorder_forks *forks, struct recorder_context 
     base_builder_fini(&bytes);
 }
 
-static void cluster_close(struct recorder_forks *forks, struct recorder_context *context)
-{
-    char source[] = WIRE_SUPERSEDED_SOURCE;
-    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    change.source = source;
-    change.begins = true;
-    change.mark = WIRE_MARK_STANDBY;
-    change.settings_version = context->client.map->settings.version;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
-    place.set_loading = &change;
-    forks->question = recorder_place(context, &place);
-    forks->asked_version = change.settings_version + 1;
-}
-
 /* An operator may open the cluster before the recorder has seen the map with the mark. */
-void recorder_forks_receive(struct recorder_forks *forks, const Torc__Wire__Result *result)
+void recorder_forks_receive(struct recorder_forks *forks, const struct admin_answer *result)
 {
     if (forks->question == 0 || result->id != forks->question || result->status != TORC_OK)
         return;
@@ -115,8 +100,10 @@ static void notice_heed(struct recorder_forks *forks, struct recorder_context *c
                                 : "two clusters may take writes. Keep clients away from this one");
     context->status.is_superseded = counts || is_closed;
     /* Another mark keeps clients out too, until its command ends it. */
-    if (counts && can_close && !cluster_map_is_loading(map))
-        cluster_close(forks, context);
+    if (counts && can_close && !cluster_map_is_loading(map)) {
+        forks->question = cut_place_superseded(&context->client);
+        forks->asked_version = map->settings.version + 1;
+    }
 }
 
 static void job_end(struct recorder_forks *forks, struct recorder_context *context,

@@ -29,6 +29,6 @@ uint64_t recorder_forks_lineage(const struct recorder_forks *forks,
 void recorder_forks_watch(struct recorder_forks *forks, struct recorder_context *context,
                           uint64_t history);
 /* Takes a RESULT. */
-void recorder_forks_receive(struct recorder_forks *forks, const Torc__Wire__Result *result);
+void recorder_forks_receive(struct recorder_forks *forks, const struct admin_answer *result);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_FORKS_H */

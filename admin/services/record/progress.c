@@ -3,8 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "admin/services/frame/report.h"
-
 enum {
     TROUBLE_US = 3000000, /* Longer than an election. */
     WARN_US_MIN = 10000000,
@@ -137,7 +135,7 @@ static const char *trouble_of(const struct recorder_progress *progress,
         return progress->context->status.failure;
     if (progress->has_lasting_gaps)
         return progress->gap_reason;
-    return head->vnodes_missing > 0 || progress->damage->is_healing ? images->failure.text : NULL;
+    return head->vnodes_missing > 0 || progress->damage->is_healing ? images->failure.text : "";
 }
 
 void recorder_progress_report(struct recorder_progress *progress,
@@ -150,21 +148,20 @@ void recorder_progress_report(struct recorder_progress *progress,
     if (context->config.is_for_switch || !context->status.has_history)
         return;
     if (context->client.now_us >= progress->report_at_us) {
-        Torc__Wire__ToolReport report =
-            admin_service_report(TORC__WIRE__TOOL_REPORT__KIND__RECORDER,
-                                 phase_of(progress, images), trouble_of(progress, head, images));
-        report.interval_ms = context->config.interval_ms;
-        report.point = head->last_complete;
-        report.point_ms = head->last_complete_ms;
-        report.oldest_ms = progress->oldest_ms;
-        report.vnodes_missing =
-            head->number == 0 ? UINT32_C(1) << map->vnode_bits : head->vnodes_missing;
-        report.keep_ms = progress->keep_ms;
+        struct admin_tool_report report = {.kind = ADMIN_TOOL_RECORDER,
+                                           .phase = phase_of(progress, images),
+                                           .trouble = trouble_of(progress, head, images),
+                                           .interval_ms = context->config.interval_ms,
+                                           .point = head->last_complete,
+                                           .point_ms = head->last_complete_ms,
+                                           .oldest_ms = progress->oldest_ms,
+                                           .vnodes_missing = head->number == 0
+                                                                 ? UINT32_C(1) << map->vnode_bits
+                                                                 : head->vnodes_missing,
+                                           .keep_ms = progress->keep_ms,
+                                           .is_superseded = context->status.is_superseded};
         recorder_damage_report(progress->damage, &report);
-        report.is_superseded = context->status.is_superseded;
-        Torc__Wire__Backup step = admin_service_report_step(&report);
-        for (uint32_t i = 0; i < map->node_count; i++)
-            cut_tell(&context->client, map->nodes[i].id, &step);
+        cut_tell_report(&context->client, &report);
         progress->report_at_us = context->client.now_us + REPORT_US;
     }
     cut_wake_at(&context->client, progress->report_at_us);

@@ -307,7 +307,6 @@ static void journals_trim(struct admin_recorder *recorder, const struct cut_view
     const struct cut_snapshot *snapshot = &recorder->snapshot;
     struct base_builder arguments = base_builder_empty(snapshot->allocator);
     for (uint32_t node_at = 0; node_at < views->count; node_at++) {
-        Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
         base_put_le64(base_builder_resize(&arguments, 8), recorder->claim.history);
         for (size_t i = 0; i < snapshot->shard_count; i++) {
             const struct cut_shard *shard = &snapshot->shards[i];
@@ -321,10 +320,9 @@ static void journals_trim(struct admin_recorder *recorder, const struct cut_view
                 node_step_pair_add(&arguments,
                                    (struct node_step_pair){shard->id, shard->journal.end});
         }
-        step.step = TORC__WIRE__BACKUP__STEP__TRIM;
-        step.arguments = (ProtobufCBinaryData){arguments.size, arguments.data};
         if (arguments.size > 8)
-            cut_tell(&recorder->context.client, views->nodes[node_at], &step);
+            cut_tell_trim(&recorder->context.client, views->nodes[node_at],
+                          base_builder_bytes(&arguments));
     }
     base_builder_fini(&arguments);
 }
@@ -468,24 +466,22 @@ uint64_t admin_recorder_tick(struct admin_recorder *recorder, uint64_t now_us, u
 }
 
 void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_envelope *envelope,
-                            const ProtobufCMessage *body, uint64_t now_us)
+                            const void *body, uint64_t now_us)
 {
     struct recorder_context *context = &recorder->context;
-    const Torc__Wire__Result *result = (const Torc__Wire__Result *)body;
+    const struct admin_answer answer = admin_answer_of(envelope, body);
     context->client.now_us = now_us;
     if (memcmp(&envelope->cluster, &context->client.map->cluster, WIRE_ID_SIZE) != 0 ||
         context->status.end != ADMIN_RECORDER_RUNS)
         return;
     if (envelope->type == WIRE_TYPE_DENIED) {
         context->status.end = ADMIN_RECORDER_REFUSED;
-        snprintf(context->status.failure, sizeof(context->status.failure), "%s", result->text);
+        snprintf(context->status.failure, sizeof(context->status.failure), "%s", answer.text);
     } else if (envelope->type == WIRE_TYPE_ACCESS) {
         recorder_users_take(&recorder->users, envelope->payload);
-    } else if (envelope->type == WIRE_TYPE_BACKUP_REPLY && result->id >= CUT_FIRST_QUESTION) {
-        cut_readers_receive(&context->client, result, envelope->payload);
-    } else {
+    } else if (!cut_readers_receive(&context->client, envelope, body)) {
         if (envelope->type == WIRE_TYPE_RESULT)
-            recorder_forks_receive(&recorder->forks, result);
+            recorder_forks_receive(&recorder->forks, &answer);
         recorder_times_hear(&recorder->times, context, envelope);
         admin_instant_receive(recorder->instant, envelope, body, now_us);
     }

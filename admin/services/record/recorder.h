@@ -8,6 +8,7 @@
 #define TORC_ADMIN_SERVICES_RECORD_RECORDER_H
 
 #include "admin/client/cut/client.h"
+#include "admin/client/requests.h"
 #include "admin/data/history/check/finding.h"
 #include "admin/data/points/names.h"
 #include "admin/data/points/point.h"
@@ -66,9 +67,7 @@ struct admin_recorder_config {
     struct admin_recorder_sizes sizes;
     uint64_t seed; /* Random. The ids of the history and of the cuts come from it. */
 
-    /* False: there is no connection, and nothing was sent. */
-    bool (*send)(void *context, const struct cluster_map_node *node, enum wire_type type,
-                 const ProtobufCMessage *body);
+    admin_sender *send;
     /* Lends a job to the driver until admin_recorder_job_done. */
     void (*store)(void *context, struct admin_record_job *job);
     /* May be NULL. Tells of a point that has become durable. The state's head has the id of its cut. */
@@ -106,7 +105,7 @@ void admin_recorder_free(struct admin_recorder *recorder);
 
 /* Takes any message of a node. */
 void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_envelope *envelope,
-                            const ProtobufCMessage *body, uint64_t now_us);
+                            const void *body, uint64_t now_us);
 void admin_recorder_job_done(struct admin_recorder *recorder, struct admin_record_job *job);
 /* `now_us` is monotonic, and `unix_us` is the wall clock at that time. Returns when the recorder is due again.
  * BASE_NEVER: it has ended. */

@@ -6,6 +6,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/cut/cut.h"
+#include "admin/client/services.h"
 #include "admin/data/history/read/reader.h"
 #include "admin/data/objects/open.h"
 #include "admin/services/frame/log.h"
@@ -172,9 +173,10 @@ static int archive_try(struct service *service)
 
 static void trouble_report(struct service *service)
 {
-    Torc__Wire__ToolReport report = admin_service_report(
-        TORC__WIRE__TOOL_REPORT__KIND__RECORDER, "waiting for the archive", service->failure);
-    report.interval_ms = service->order->interval_ms;
+    const struct admin_tool_report report = {.kind = ADMIN_TOOL_RECORDER,
+                                             .phase = "waiting for the archive",
+                                             .trouble = service->failure,
+                                             .interval_ms = service->order->interval_ms};
     if (service->order->ret_single == NULL &&
         strcmp(service->map.settings.archive, service->name) == 0)
         admin_service_report_send(&service->map, &report);
@@ -243,14 +245,13 @@ static void stand_by(struct service *service)
 
 /* ---- One recorder ---- */
 
-static bool on_send(void *context, const struct cluster_map_node *node, enum wire_type type,
-                    const ProtobufCMessage *body)
+static bool on_send(void *context, const struct cluster_map_node *node,
+                    struct admin_message message)
 {
-    return admin_lines_send(((struct service *)context)->lines, node, type, body);
+    return admin_lines_send(((struct service *)context)->lines, node, message);
 }
 
-static void on_receive(void *context, const struct wire_envelope *envelope,
-                       const ProtobufCMessage *body)
+static void on_receive(void *context, const struct wire_envelope *envelope, const void *body)
 {
     struct service *service = context;
     if (service->recorder != NULL)

@@ -11,12 +11,10 @@ enum admin_step recorder_users_fetch(struct recorder_users *users, struct record
     if (users->version >= map->access_version)
         return ADMIN_DONE;
     if (context->client.now_us >= users->ask_at_us) {
-        Torc__Wire__AccessRequest request = TORC__WIRE__ACCESS_REQUEST__INIT;
-        request.known_version = users->version;
         if (++users->ask_count % ASKS_PER_TRY == 0)
             return cut_fail(failure, "no node has sent the users");
-        (void)cut_send(&context->client, map->nodes[users->ask_count % map->node_count].id,
-                       WIRE_TYPE_ACCESS_REQUEST, &request.base);
+        cut_ask_users(&context->client, map->nodes[users->ask_count % map->node_count].id,
+                      users->version);
         users->ask_at_us = context->client.now_us + ASK_INTERVAL_US;
     }
     cut_wake_at(&context->client, users->ask_at_us);

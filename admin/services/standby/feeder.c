@@ -218,13 +218,10 @@ static void request_send(struct admin_feeder *feeder, struct shard *shard, uint6
     if (shard->is_silent)
         next_node(feeder, shard, 0 /* named */);
     shard->is_silent = true;
-    Torc__Wire__Request body = TORC__WIRE__REQUEST__INIT;
-    body.group = shard->group;
-    body.request_count = 1;
-    body.sequence = ++shard->sequence;
-    body.knows_access = true; /* A tool serves no clients, so users do not concern it. */
+    shard->sequence++;
     const struct cluster_map_node *node = cluster_map_find_node(feeder->config.map, shard->node);
-    bool is_sent = node != NULL && feeder->config.send(feeder->config.context, node, &body.base,
+    bool is_sent = node != NULL && admin_request_shard(feeder->config.send, feeder->config.context,
+                                                       node, shard->group, shard->sequence,
                                                        base_builder_bytes(&shard->request));
     shard->due_ms = now_ms + (is_sent ? SILENCE_MS : RETRY_MS);
 }
@@ -361,18 +358,18 @@ static void answer_take(struct admin_feeder *feeder, struct shard *shard,
 }
 
 void admin_feeder_receive(struct admin_feeder *feeder, const struct wire_envelope *envelope,
-                          const ProtobufCMessage *body, uint64_t now_ms)
+                          const void *body, uint64_t now_ms)
 {
     if (envelope->type != WIRE_TYPE_REPLY)
         return;
-    const Torc__Wire__Reply *reply = (const Torc__Wire__Reply *)body;
-    size_t at = find(feeder, reply->group);
+    const struct admin_answer reply = admin_answer_of(envelope, body);
+    size_t at = find(feeder, reply.group);
     if (at == SIZE_MAX)
         return;
     struct shard *shard = &feeder->shards[at];
-    if (reply->answer_count == 0 && shard->request.size > 0 && envelope->node == shard->node &&
-        reply->leader_node != shard->node)
-        redirect(feeder, shard, reply->leader_node, now_ms);
+    if (reply.answer_count == 0 && shard->request.size > 0 && envelope->node == shard->node &&
+        reply.leader_node != shard->node)
+        redirect(feeder, shard, reply.leader_node, now_ms);
     struct wire_answer answer;
     for (struct base_bytes rest = envelope->payload;
          rest.size > 0 && wire_answer_read(rest, &answer) == TORC_OK;

@@ -8,6 +8,7 @@
 #ifndef TORC_ADMIN_SERVICES_STANDBY_FEEDER_H
 #define TORC_ADMIN_SERVICES_STANDBY_FEEDER_H
 
+#include "admin/client/requests.h"
 #include "ring/cluster/map.h"
 #include "shard/machine/format/load_items.h"
 #include "lib/wire/body.h"
@@ -22,10 +23,7 @@ struct admin_feeder_config {
     uint64_t number;
     uint64_t version;  /* Shards with another version of the settings take no items. */
     size_t batch_size; /* The usual size of a request. 0: one that suits the number of shards. */
-    /* Sends a message of the type REQUEST, or loses it. Must not call the feeder. False: there is no connection, and
-     * nothing was sent. */
-    bool (*send)(void *context, const struct cluster_map_node *node, const ProtobufCMessage *body,
-                 struct base_bytes payload);
+    admin_sender *send;
     void *context;
 };
 
@@ -75,7 +73,7 @@ bool admin_feeder_has_room(const struct admin_feeder *feeder, size_t at);
 uint64_t admin_feeder_tick(struct admin_feeder *feeder, bool flushes, uint64_t now_ms);
 /* Takes any message of a node. */
 void admin_feeder_receive(struct admin_feeder *feeder, const struct wire_envelope *envelope,
-                          const ProtobufCMessage *body, uint64_t now_ms);
+                          const void *body, uint64_t now_ms);
 /* A shard that has not executed its request for `patience_ms` counts as REFUSED, unless its leader says that it
  * is too busy. */
 struct admin_feeder_failure admin_feeder_failure(const struct admin_feeder *feeder,

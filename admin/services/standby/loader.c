@@ -45,7 +45,7 @@ static uint64_t now_ms(const struct admin_loader *loader)
 }
 
 void admin_loader_receive(struct admin_loader *loader, const struct wire_envelope *envelope,
-                          const ProtobufCMessage *body)
+                          const void *body)
 {
     if (loader->feeder != NULL)
         admin_feeder_receive(loader->feeder, envelope, body, now_ms(loader));
@@ -300,15 +300,9 @@ enum admin_loader_status admin_loader_look(struct admin_loader *loader)
 static bool mark_set(struct admin_loader *loader, uint64_t version, bool begins,
                      enum wire_mark mark)
 {
-    char source[] = CLUSTER_STANDBY_SOURCE;
-    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
     TORC_ASSERT(!is_in_step(&loader->standby));
-    change.source = source;
-    change.begins = change.renews = begins;
-    change.mark = mark;
-    change.settings_version = version;
     loader_abandon(loader);
-    const char *failure = loader->config.set_mark(loader->config.context, &change);
+    const char *failure = loader->config.set_mark(loader->config.context, version, begins, mark);
     return failure == NULL ||
            loader_fail(loader,
                        loader->config.map->settings.version != version ? ADMIN_LOADER_REPLACED
@@ -369,21 +363,21 @@ enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader, 
     return loader->status;
 }
 
-Torc__Wire__ToolReport__Promotion admin_loader_promotion(const struct admin_loader *loader)
+enum admin_promotion admin_loader_promotion(const struct admin_loader *loader)
 {
     const struct admin_standby *standby = &loader->standby;
     if (!loader->has_answers)
-        return TORC__WIRE__TOOL_REPORT__PROMOTION__UNKNOWN;
+        return ADMIN_PROMOTION_UNKNOWN;
     if (standby->position.target.number == 0)
-        return TORC__WIRE__TOOL_REPORT__PROMOTION__NO_POINT;
+        return ADMIN_PROMOTION_NO_POINT;
     if (standby->stage == ADMIN_STANDBY_REBUILDS)
-        return TORC__WIRE__TOOL_REPORT__PROMOTION__LOADS_IMAGES;
+        return ADMIN_PROMOTION_LOADS_IMAGES;
     if (standby->stage == ADMIN_STANDBY_MIXED)
-        return TORC__WIRE__TOOL_REPORT__PROMOTION__BETWEEN_POINTS;
+        return ADMIN_PROMOTION_BETWEEN_POINTS;
     return admin_loader_clock_lag_ms(loader, standby->position.clock) >
                    ADMIN_LOADER_CLOCK_WAIT_MAX_MS
-               ? TORC__WIRE__TOOL_REPORT__PROMOTION__CLOCKS_BEHIND
-               : TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE;
+               ? ADMIN_PROMOTION_CLOCKS_BEHIND
+               : ADMIN_PROMOTION_POSSIBLE;
 }
 
 enum admin_loader_status admin_loader_await_clocks(struct admin_loader *loader)

@@ -8,6 +8,7 @@
 #ifndef TORC_ADMIN_SERVICES_STANDBY_LOADER_H
 #define TORC_ADMIN_SERVICES_STANDBY_LOADER_H
 
+#include "admin/client/requests.h"
 #include "admin/data/history/read/reader.h"
 #include "admin/data/objects/objects.h"
 #include "admin/data/points/settings.h"
@@ -29,14 +30,13 @@ struct admin_loader_config {
 
     void *context;
     uint64_t (*now_ms)(void *context);
-    /* As in struct admin_feeder_config. */
-    bool (*send)(void *context, const struct cluster_map_node *node, const ProtobufCMessage *body,
-                 struct base_bytes payload);
+    admin_sender *send;
     /* Passes the messages that have come to admin_loader_receive. Without any, it waits for some for at most this
      * time. False: the loader must stop. */
     bool (*wait)(void *context, uint64_t wait_ms);
-    /* These return NULL, or why they have failed. The first waits until all shards have the change. */
-    const char *(*set_mark)(void *context, Torc__Wire__SetLoading *change);
+    /* These return NULL, or why they have failed. The first renews or ends the mark, if the settings still have this
+     * version, and waits until all shards have the change. */
+    const char *(*set_mark)(void *context, uint64_t version, bool begins, enum wire_mark mark);
     const char *(*set_users)(void *context, struct base_bytes record);
     /* It lowers no limit. */
     const char *(*set_settings)(void *context, const struct admin_saved_settings *source);
@@ -92,7 +92,7 @@ struct admin_loader; /* Opaque. */
 struct admin_loader *admin_loader_new(const struct admin_loader_config *config);
 void admin_loader_free(struct admin_loader *loader); /* NULL is a no-op. */
 void admin_loader_receive(struct admin_loader *loader, const struct wire_envelope *envelope,
-                          const ProtobufCMessage *body);
+                          const void *body);
 
 /* Both stay at their addresses. The text says why the last call has not returned OK or IDLE. */
 const struct admin_standby *admin_loader_standby(const struct admin_loader *loader);
@@ -119,7 +119,7 @@ uint64_t admin_loader_clock_lag_ms(const struct admin_loader *loader, uint64_t c
 enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader,
                                                    uint64_t clock) TORC_MUST_CHECK;
 /* Whether the standby could be promoted now, even if the archive were lost. It asks no shard. */
-Torc__Wire__ToolReport__Promotion admin_loader_promotion(const struct admin_loader *loader);
+enum admin_promotion admin_loader_promotion(const struct admin_loader *loader);
 /* For a dry run: reads and checks all that the steps up to `last` would load, and changes nothing. It needs a look
  * before it. It fails where those steps would, unless the shards cause their failure. NULL stands for any point. */
 enum admin_loader_status

@@ -12,6 +12,7 @@
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/services.h"
 #include "admin/configure/settings/commands.h"
 #include "admin/configure/trust/sites.h"
 #include "admin/configure/trust/trust.h"
@@ -40,23 +41,24 @@ enum {
 
 /* ---- Reports and maps ---- */
 
-static Torc__Wire__ToolReport report_of(const struct admin_site *site)
+static struct admin_tool_report report_of(const struct admin_site *site)
 {
     const struct admin_standby *standby = site->standby;
-    Torc__Wire__ToolReport report = admin_service_report(
-        TORC__WIRE__TOOL_REPORT__KIND__STANDBY,
-        standby->images_total > 0 ? "loading images" : site->phase, site->trouble);
-    report.interval_ms = standby->position.interval_ms;
-    report.source = admin_sites_tag(standby->position.source.bytes);
-    report.point = standby->position.base.number;
-    report.point_ms = standby->position.base.time_ms;
-    report.vnodes_missing = standby->images_awaited + standby->images_total - standby->images_done;
-    report.promotion = admin_loader_promotion(site->loader);
-    if (report.promotion == TORC__WIRE__TOOL_REPORT__PROMOTION__CLOCKS_BEHIND)
+    struct admin_tool_report report = {
+        .kind = ADMIN_TOOL_STANDBY,
+        .phase = standby->images_total > 0 ? "loading images" : site->phase,
+        .trouble = site->trouble,
+        .interval_ms = standby->position.interval_ms,
+        .source = admin_sites_tag(standby->position.source.bytes),
+        .point = standby->position.base.number,
+        .point_ms = standby->position.base.time_ms,
+        .vnodes_missing = standby->images_awaited + standby->images_total - standby->images_done,
+        .promotion = admin_loader_promotion(site->loader)};
+    if (report.promotion == ADMIN_PROMOTION_CLOCKS_BEHIND)
         report.promotion_wait_ms = admin_loader_clock_lag_ms(site->loader, standby->position.clock);
     if (site->is_given_up) {
         report.point = report.point_ms = report.promotion_wait_ms = 0;
-        report.promotion = TORC__WIRE__TOOL_REPORT__PROMOTION__NO_POINT;
+        report.promotion = ADMIN_PROMOTION_NO_POINT;
     }
     return report;
 }
@@ -65,28 +67,23 @@ static Torc__Wire__ToolReport report_of(const struct admin_site *site)
 static void beat(struct admin_site *site)
 {
     const struct cluster_map *map = &site->view.map;
-    Torc__Wire__MapRequest question = TORC__WIRE__MAP_REQUEST__INIT;
-    question.known_version = ADMIN_WITHOUT_MAP;
     site->beat_ms = admin_now_ms();
     for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
          node++) {
         if (!cluster_node_has_address(node))
             continue;
-        (void)admin_lines_send(site->lines, node, WIRE_TYPE_MAP_REQUEST, &question.base);
+        (void)admin_request_map_version(admin_lines_send, site->lines, node);
         if (site->phase == NULL)
             continue;
-        const Torc__Wire__ToolReport report = report_of(site);
-        const Torc__Wire__Backup step = admin_service_report_step(&report);
-        (void)admin_lines_send(site->lines, node, WIRE_TYPE_BACKUP, &step.base);
+        const struct admin_tool_report report = report_of(site);
+        (void)admin_request_report(admin_lines_send, site->lines, node, 1 /* id */, &report);
     }
 }
 
-static void on_message(void *context, const struct wire_envelope *envelope,
-                       const ProtobufCMessage *body)
+static void on_message(void *context, const struct wire_envelope *envelope, const void *body)
 {
     struct admin_site *site = context;
-    if (envelope->type == WIRE_TYPE_MAP)
-        site->has_old_map |= ((const Torc__Wire__MapReply *)body)->version > site->view.map.version;
+    site->has_old_map |= admin_answer_of(envelope, body).map_version > site->view.map.version;
     admin_loader_receive(site->loader, envelope, body);
 }
 
@@ -140,14 +137,14 @@ void admin_site_wait(struct admin_site *site, uint64_t wait_ms)
 void admin_site_announce(struct admin_site *site, const char *phase)
 {
     site->phase = phase;
-    const Torc__Wire__ToolReport report = report_of(site);
+    const struct admin_tool_report report = report_of(site);
     admin_service_report_send(&site->view.map, &report);
 }
 
 bool admin_site_has_loader(const struct admin_site *site)
 {
-    const Torc__Wire__ToolReport *report =
-        admin_status_tool(&site->view.status, TORC__WIRE__TOOL_REPORT__KIND__STANDBY);
+    const struct admin_tool_report *report =
+        admin_status_tool_report(&site->view.status, ADMIN_TOOL_STANDBY);
     return report != NULL && report->age_ms < REPORT_LIFE_MS;
 }
 
@@ -155,11 +152,11 @@ uint64_t admin_site_key_count(const struct admin_site *site)
 {
     uint64_t count = 0;
     for (uint32_t i = 1; i < site->view.map.group_count; i++) {
-        const struct cluster_map_replica *leader =
-            admin_view_leader(&site->view, &site->view.map.groups[i]);
-        if (leader == NULL || !admin_view_replica(&site->view, leader)->knows_keys)
+        const struct admin_replica_report *leader =
+            admin_view_shard(&site->view, site->view.map.groups[i].id).leader;
+        if (leader == NULL || !leader->knows_keys)
             return UINT64_MAX;
-        count += admin_view_replica(&site->view, leader)->keys;
+        count += leader->keys;
     }
     return count;
 }
@@ -183,22 +180,27 @@ static uint64_t on_now(void *context)
 }
 
 static bool on_send(void *context, const struct cluster_map_node *node,
-                    const ProtobufCMessage *body, struct base_bytes payload)
+                    struct admin_message message)
 {
     const struct admin_site *site = context;
-    return cluster_node_has_address(node) &&
-           admin_lines_send_with(site->lines, node, WIRE_TYPE_REQUEST, body, payload);
+    return cluster_node_has_address(node) && admin_lines_send(site->lines, node, message);
 }
 
-static const char *on_set_mark(void *context, Torc__Wire__SetLoading *change)
+/* Returns NULL, or why the mark has not changed. */
+static const char *mark_send(struct admin_site *site, struct admin_loading change)
 {
-    static char text[ADMIN_PLACE_TEXT_SIZE];
-    struct admin_site *site = context;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_LOADING, set_loading, change);
-    if (admin_settings_try(&site->view, &place, text))
+    static struct admin_outcome outcome;
+    outcome = admin_settings_send(&site->view, admin_change_loading(change));
+    if (outcome.status == TORC_OK)
         return NULL;
     admin_view_refresh(&site->view);
-    return text;
+    return outcome.text;
+}
+
+static const char *on_set_mark(void *site, uint64_t version, bool begins, enum wire_mark mark)
+{
+    return mark_send(site, (struct admin_loading){CLUSTER_STANDBY_SOURCE, begins,
+                                                  begins /* renews */, mark, version});
 }
 
 static const char *on_set_users(void *context, struct base_bytes record)
@@ -405,13 +407,11 @@ int admin_site_equip(struct admin_site *site, const char *archive,
 
 static int mark_change(struct admin_site *site, bool begins)
 {
-    char source[] = CLUSTER_STANDBY_SOURCE;
-    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
-    change.source = source;
-    change.begins = begins;
-    change.mark = WIRE_MARK_STANDBY;
-    change.settings_version = site->view.map.settings.version;
-    const char *failure = on_set_mark(site, &change);
+    const struct admin_loading change = {.source = CLUSTER_STANDBY_SOURCE,
+                                         .begins = begins,
+                                         .mark = WIRE_MARK_STANDBY,
+                                         .settings_version = site->view.map.settings.version};
+    const char *failure = mark_send(site, change);
     return failure == NULL ? 0 : admin_fail("%s", failure);
 }
 

@@ -80,13 +80,13 @@ static uint64_t quantile_ms(const struct run *run, uint64_t percent)
 
 /* ---- The tool ---- */
 
-static bool on_send(void *context, const struct cluster_map_node *node, enum wire_type type,
-                    const ProtobufCMessage *body)
+static bool on_send(void *context, const struct cluster_map_node *node,
+                    struct admin_message message)
 {
     struct run *run = context;
-    if (type == WIRE_TYPE_BACKUP && run->slow_node == 0)
+    if (message.type == WIRE_TYPE_BACKUP && run->slow_node == 0)
         run->slow_node = node->id;
-    traffic_cluster_ask(run->cluster, node->id, type, body);
+    traffic_cluster_ask(run->cluster, node->id, message.type, message.body);
     return true;
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/client/first_map.h"
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
 #include "router/driver/config.h"

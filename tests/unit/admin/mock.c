@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "admin/client/first_map.h"
 #include "lib/base/version.h"
 #include "lib/wire/envelope.h"
 #include "lib/wire/op.h"

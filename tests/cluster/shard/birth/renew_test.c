@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "admin/client/call.h"
+#include "admin/client/first_map.h"
 #include "admin/client/messages.h"
 #include "admin/install/init/survey.h"
 #include "admin/client/target.h"

@@ -28,16 +28,16 @@ static struct {
     uint64_t now_us;
 } run;
 
-static bool on_send(void *context, const struct cluster_map_node *node, enum wire_type type,
-                    const ProtobufCMessage *body)
+static bool on_send(void *context, const struct cluster_map_node *node,
+                    struct admin_message message)
 {
     (void)context, (void)node;
     if (run.question_count == QUESTIONS_MAX)
         return false;
     struct question *question = &run.questions[run.question_count++];
-    *question = (struct question){type, base_builder_empty(base_allocator_system())};
-    size_t size = protobuf_c_message_get_packed_size(body);
-    protobuf_c_message_pack(body, base_builder_resize(&question->packed, size + 1));
+    *question = (struct question){message.type, base_builder_empty(base_allocator_system())};
+    size_t size = protobuf_c_message_get_packed_size(message.body);
+    protobuf_c_message_pack(message.body, base_builder_resize(&question->packed, size + 1));
     question->packed.size = size;
     return true;
 }
@@ -77,8 +77,13 @@ static void jobs_finish(struct base_builder *jobs)
 
 static void answer(enum wire_type type, const ProtobufCMessage *body, struct base_bytes payload)
 {
-    const struct wire_envelope envelope = {.type = type, .node = 1, .payload = payload};
+    struct base_builder packed = base_builder_empty(base_allocator_system());
+    size_t size = protobuf_c_message_get_packed_size(body);
+    protobuf_c_message_pack(body, base_builder_resize(&packed, size + 1));
+    const struct wire_envelope envelope = {
+        .type = type, .node = 1, .body = base_bytes_of(packed.data, size), .payload = payload};
     admin_recorder_receive(run.recorder, &envelope, body, run.now_us);
+    base_builder_fini(&packed);
 }
 
 /* The node is the leader and only voter of shard 1. */

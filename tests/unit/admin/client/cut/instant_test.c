@@ -24,19 +24,19 @@ static bool is_dead[TRIO_NODES + 1];
 static int lost_step = -1; /* The leader of shard 1 does not get it. */
 static uint32_t first_leader;
 
-static bool on_send(void *context, const struct cluster_map_node *node, enum wire_type type,
-                    const ProtobufCMessage *body)
+static bool on_send(void *context, const struct cluster_map_node *node,
+                    struct admin_message message)
 {
     (void)context;
     if (is_dead[node->id])
         return false;
-    if (type == WIRE_TYPE_BACKUP) {
-        Torc__Wire__Backup step = *(const Torc__Wire__Backup *)body;
+    if (message.type == WIRE_TYPE_BACKUP) {
+        Torc__Wire__Backup step = *(const Torc__Wire__Backup *)message.body;
         sent[step.step]++;
         if ((int)step.step != lost_step || node->id != first_leader)
-            trio_send(trio, node->id, type, &step.base);
+            trio_send(trio, node->id, message.type, &step.base);
     } else {
-        trio_send(trio, node->id, type, body);
+        trio_send(trio, node->id, message.type, message.body);
     }
     return true;
 }

@@ -27,12 +27,12 @@ static struct wire_arena *arena;
 static uint64_t cuts, cuts_with_overlay;
 static bool repeats_questions;
 
-static bool on_send(void *context, const struct cluster_map_node *node, enum wire_type type,
-                    const ProtobufCMessage *body)
+static bool on_send(void *context, const struct cluster_map_node *node,
+                    struct admin_message message)
 {
     (void)context;
     for (int copy = 0; copy <= repeats_questions; copy++)
-        trio_send(trio, node->id, type, body);
+        trio_send(trio, node->id, message.type, message.body);
     return true;
 }
 
@@ -45,7 +45,7 @@ static void on_message(void *context, struct base_bytes message)
     if (envelope.type != WIRE_TYPE_BACKUP_REPLY)
         return;
     cr_assert_eq(wire_body_read(arena, &envelope, &body), TORC_OK);
-    cut_readers_receive(&client, (const Torc__Wire__Result *)body, envelope.payload);
+    cut_readers_receive(&client, &envelope, body);
 }
 
 static bool on_row(void *context, uint32_t vnode, const struct move_row *row)
@@ -90,7 +90,8 @@ static void views_tell(Torc__Wire__Backup__Step what)
     step.cut = cuts;
     step.step = what;
     for (uint32_t node = 1; node <= TRIO_NODES; node++)
-        cut_tell(&client, node, &step);
+        step.id = ++client.question;
+    cut_send(&client, node, ADMIN_BARE(WIRE_TYPE_BACKUP, step));
 }
 
 /* Returns SIZE_MAX if the walk fails. */

@@ -1,3 +1,4 @@
+#include "admin/client/first_map.h"
 #include "admin/install/init/map.h"
 
 #include <criterion/criterion.h>

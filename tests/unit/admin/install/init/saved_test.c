@@ -1,3 +1,4 @@
+#include "admin/client/first_map.h"
 #include "admin/install/init/saved.h"
 
 #include <criterion/criterion.h>
@@ -19,14 +20,13 @@ static char dir[SCRATCH_PATH_SIZE], text[1024];
 
 static bool save(const char *profile)
 {
-    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
-    init.made_ms = 77;
+    struct base_builder first = base_builder_empty(base_allocator_system());
     struct cluster_map *map;
     cr_assert_null(admin_map_make(&spec, &map));
-    init.map = admin_map_message(map);
+    admin_first_map_encode(map, 77, &first);
     admin_map_free(map);
-    bool is_saved = admin_saved_write(profile, &init, text, sizeof(text));
-    torc__wire__map__free_unpacked(init.map, NULL);
+    bool is_saved = admin_saved_write(profile, base_builder_bytes(&first), text, sizeof(text));
+    base_builder_fini(&first);
     return is_saved;
 }
 
@@ -34,10 +34,12 @@ static bool save(const char *profile)
 Test(saved, the_map_reads_back_and_labels_make_no_difference)
 {
     cr_assert(admin_saved_read(scratch_make(dir), &spec.cluster, &saved) == 0 &&
-              saved.init == NULL);
+              saved.first.size == 0);
     cr_assert(!admin_saved_exists(dir) && save(dir) && admin_saved_exists(dir));
     cr_assert_eq(admin_saved_read(dir, &spec.cluster, &saved), 0);
-    cr_assert(saved.init->made_ms == 77 && saved.spec.shard_count == 2);
+    Torc__Wire__Init *init = torc__wire__init__unpack(NULL, saved.first.size, saved.first.data);
+    cr_assert(init->made_ms == 77 && saved.spec.shard_count == 2);
+    torc__wire__init__free_unpacked(init, NULL);
     cr_assert_str_eq(saved.spec.nodes[0].host, "a");
     spec.nodes[0].host[0] = 'b';
     cr_assert(admin_saved_compare(&saved, &spec).text[0] == '\0');

@@ -110,8 +110,7 @@ void claims_demand_history(void)
 
 static bool is_promotable(void)
 {
-    return admin_loader_promotion(day.world->loader) ==
-           TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE;
+    return admin_loader_promotion(day.world->loader) == ADMIN_PROMOTION_POSSIBLE;
 }
 
 static uint64_t standby_digest(void)

@@ -60,9 +60,9 @@ enum torc_status wrapped_admin_parts_make(const struct admin_record *record,
 }
 
 WRAP(admin_loader_promotion);
-Torc__Wire__ToolReport__Promotion wrapped_admin_loader_promotion(const struct admin_loader *loader)
+enum admin_promotion wrapped_admin_loader_promotion(const struct admin_loader *loader)
 {
-    return planted == PLANTED_ALWAYS_PROMOTABLE ? TORC__WIRE__TOOL_REPORT__PROMOTION__POSSIBLE
+    return planted == PLANTED_ALWAYS_PROMOTABLE ? ADMIN_PROMOTION_POSSIBLE
                                                 : real_admin_loader_promotion(loader);
 }
 

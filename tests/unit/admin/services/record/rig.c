@@ -14,19 +14,19 @@ struct rig rig;
 
 /* ---- The driver ---- */
 
-static bool on_send(void *context, const struct cluster_map_node *node, enum wire_type type,
-                    const ProtobufCMessage *body)
+static bool on_send(void *context, const struct cluster_map_node *node,
+                    struct admin_message message)
 {
     (void)context;
     if (trio_node(rig.trio, node->id) == NULL)
         return false;
-    if (type == WIRE_TYPE_BACKUP) {
-        const Torc__Wire__Backup *step = (const Torc__Wire__Backup *)body;
+    if (message.type == WIRE_TYPE_BACKUP) {
+        const Torc__Wire__Backup *step = (const Torc__Wire__Backup *)message.body;
         rig.sent[step->step]++;
         if (rig.loses != NULL && rig.loses(node->id, step))
             return true;
     }
-    trio_send(rig.trio, node->id, type, body);
+    trio_send(rig.trio, node->id, message.type, message.body);
     return true;
 }
 

@@ -17,13 +17,11 @@ static uint32_t node;
 static uint64_t now_ms = 1;
 static bool is_connected = true;
 
-static bool on_send(void *context, const struct cluster_map_node *to, const ProtobufCMessage *body,
-                    struct base_bytes payload)
+static bool on_send(void *context, const struct cluster_map_node *to, struct admin_message message)
 {
     (void)context;
-    (void)body;
     node = to->id;
-    request = wire_request_reread(payload);
+    request = wire_request_reread(message.payload);
     return is_connected;
 }
 

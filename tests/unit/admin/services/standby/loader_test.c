@@ -144,8 +144,7 @@ Test(standby_loader, a_missing_image_leaves_the_standby_as_it_is)
 }
 
 #define EXPECT_PROMOTION(verdict)                                                                  \
-    cr_assert_eq(admin_loader_promotion(world->loader),                                            \
-                 TORC__WIRE__TOOL_REPORT__PROMOTION__##verdict)
+    cr_assert_eq(admin_loader_promotion(world->loader), ADMIN_PROMOTION_##verdict)
 
 static bool object_flip(void *archive, const char *name, uint64_t size)
 {

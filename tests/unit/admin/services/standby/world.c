@@ -126,8 +126,7 @@ static uint64_t on_now(void *context)
     return trio_now_ms(((struct world *)context)->trio);
 }
 
-static bool on_send(void *context, const struct cluster_map_node *node,
-                    const ProtobufCMessage *body, struct base_bytes payload)
+static bool on_send(void *context, const struct cluster_map_node *node, struct admin_message sent)
 {
     static uint8_t packed[256], message[1 << 17];
     struct world *world = context;
@@ -135,12 +134,12 @@ static bool on_send(void *context, const struct cluster_map_node *node,
         .type = WIRE_TYPE_REQUEST,
         .incarnation = 1,
         .number = 1,
-        .body = base_bytes_of(packed, protobuf_c_message_pack(body, packed)),
-        .payload = payload};
+        .body = base_bytes_of(packed, protobuf_c_message_pack(sent.body, packed)),
+        .payload = sent.payload};
     TORC_ASSERT(wire_envelope_size(&envelope) <= sizeof(message));
     wire_envelope_write(&envelope, message);
     post(world, node->id, base_bytes_of(message, wire_envelope_size(&envelope)));
-    struct wire_request request = wire_request_reread(payload);
+    struct wire_request request = wire_request_reread(sent.payload);
     struct shard_load_item item;
     struct wire_op op;
     TORC_ASSERT(wire_op_next(&request, &(size_t){0}, &op));
@@ -176,21 +175,26 @@ static bool has_settings(struct world *world)
     return true;
 }
 
-static const char *on_set_mark(void *context, Torc__Wire__SetLoading *change)
+static const char *on_set_mark(void *context, uint64_t version, bool begins, enum wire_mark mark)
 {
     struct world *world = context;
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    change.source = (char *)CLUSTER_STANDBY_SOURCE;
+    change.begins = change.renews = begins;
+    change.mark = mark;
+    change.settings_version = version;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
-    place.set_loading = change;
-    if (change->settings_version != world->map.settings.version)
+    place.set_loading = &change;
+    if (version != world->map.settings.version)
         return "the settings have changed";
-    while (world->map.settings.version == change->settings_version) {
+    while (world->map.settings.version == version) {
         if (trio_leader(world->trio, 0) != 0)
             trio_send(world->trio, trio_leader(world->trio, 0), WIRE_TYPE_PLACE, &place.base);
         world_run(world, MARK_TRY_MS);
     }
     /* The loader must cope with shards that lack a renewal. */
-    while (!has_settings(world) && !(change->mark == WIRE_MARK_STANDBY && happens(world, 20)))
+    while (!has_settings(world) && !(mark == WIRE_MARK_STANDBY && happens(world, 20)))
         world_run(world, 1);
     return NULL;
 }
@@ -253,13 +257,7 @@ void world_restart_loader(struct world *world)
 
 void world_mark(struct world *world)
 {
-    char source[] = CLUSTER_STANDBY_SOURCE;
-    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
-    change.source = source;
-    change.begins = change.renews = true;
-    change.mark = WIRE_MARK_STANDBY;
-    change.settings_version = world->map.settings.version;
-    TORC_ASSERT(on_set_mark(world, &change) == NULL);
+    TORC_ASSERT(on_set_mark(world, world->map.settings.version, true, WIRE_MARK_STANDBY) == NULL);
     while (!has_settings(world))
         world_run(world, 1);
 }

@@ -337,6 +337,16 @@ static bool checksum_holds(struct rdb_file *file, uint64_t size)
     return stated == 0 || stated == file->facts.checksum;
 }
 
+/* Some providers export into whole pages. Zeros hide no command of an append-only file. */
+static enum rdb_flaw rest_judge(struct rdb_input *input, uint64_t size)
+{
+    while (rdb_window_offset(input) < size) {
+        if (rdb_big_endian_read(input, 1) != 0 || !rdb_input_is_ok(input))
+            return RDB_FLAW_TRAILING;
+    }
+    return RDB_FLAW_NONE;
+}
+
 static enum rdb_flaw flaw_find(struct rdb_file *file)
 {
     struct rdb_input *input = &file->input;
@@ -347,11 +357,9 @@ static enum rdb_flaw flaw_find(struct rdb_file *file)
     if (size <= RDB_MAGIC_SIZE + RDB_CHECKSUM_SIZE ||
         (file->has_ended && size - end < RDB_CHECKSUM_SIZE))
         return RDB_FLAW_TRUNCATED;
-    bool holds = checksum_holds(file, size - RDB_CHECKSUM_SIZE);
-    if (file->has_ended && size - end == RDB_CHECKSUM_SIZE)
-        return holds ? RDB_FLAW_NONE : RDB_FLAW_CHECKSUM;
+    bool holds = checksum_holds(file, file->has_ended ? end : size - RDB_CHECKSUM_SIZE);
     if (file->has_ended)
-        return checksum_holds(file, end) ? RDB_FLAW_TRAILING : RDB_FLAW_CHECKSUM;
+        return holds ? rest_judge(input, size) : RDB_FLAW_CHECKSUM;
     if (is_overrun && !(holds && file->facts.has_checksum)) {
         rdb_window_rewind(input, size - RDB_CHECKSUM_SIZE - 1);
         return rdb_big_endian_read(input, 1) == CODE_END ? RDB_FLAW_OVERRUN : RDB_FLAW_TRUNCATED;

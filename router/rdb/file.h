@@ -41,7 +41,7 @@ enum rdb_flaw {
     RDB_FLAW_CHECKSUM,
     RDB_FLAW_MALFORMED,    /* An entry does not decode, though no checksum speaks against it. */
     RDB_FLAW_UNKNOWN_FORM, /* The same, for the entry's first byte. */
-    RDB_FLAW_TRAILING,     /* A whole file is followed by more bytes. */
+    RDB_FLAW_TRAILING,     /* A whole file is followed by other bytes than zeros. */
     RDB_FLAW_SLOT_IMPORT,  /* A node of Valkey has saved it while it had only a part of a slot. */
 };
 

@@ -139,6 +139,21 @@ Test(rdb_file, each_flaw_has_its_name)
     cr_assert_eq(file_read(BYTES("REDIS0010" END "*1\r\n")), RDB_FLAW_TRAILING);
 }
 
+/* Azure exports into blobs of whole pages. The zeros must not stand in for bytes that are lost. */
+Test(rdb_file, zeros_behind_the_checksum_are_passed_over)
+{
+    const size_t size = sample("tests/fuzz/admin/corpus/rdb/redis-7.0-lacks").size;
+    const struct base_bytes padded = base_bytes_of(memory, sizeof(memory));
+    cr_assert_eq(file_read(base_bytes_of(memory, size + 1)), RDB_FLAW_NONE);
+    cr_assert_eq(file_read(padded), RDB_FLAW_NONE);
+    memory[sizeof(memory) - 1] = '*';
+    cr_assert_eq(file_read(padded), RDB_FLAW_TRAILING);
+    memset(memory + size - 4, 0, sizeof(memory) - size + 4);
+    cr_assert_eq(file_read(padded), RDB_FLAW_CHECKSUM);
+    memset(memory + size - 9, 0, 9);
+    cr_assert_neq(file_read(padded), RDB_FLAW_NONE);
+}
+
 /* `redis-cli --rdb -` leaves the mark of a diskless transfer behind the checksum. */
 Test(rdb_file, the_mark_of_a_transfer_is_passed_over)
 {

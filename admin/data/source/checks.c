@@ -57,13 +57,6 @@ static void name_add(char names[NAMES_SIZE], struct base_bytes name)
                  admin_source_show(name).text);
 }
 
-/* Whether the server has answered, though perhaps with an error. */
-static bool is_answered(enum torc_status status)
-{
-    return status == TORC_OK || status == TORC_DENIED || status == TORC_UNSUPPORTED ||
-           status == TORC_CONDITION;
-}
-
 static enum torc_status text_get(struct examination *exam, const char *command,
                                  struct base_builder *text)
 {
@@ -130,11 +123,12 @@ static void data_check(struct examination *exam, struct base_bytes info)
              "only "
              "expiries and deletions limit the data.",
              admin_source_show(policy).text);
-    if (exam->checks->scans &&
-        admin_source_info_text(info, "rdb_changes_since_last_save").size == 0)
-        find(exam, "changes_hidden", true,
-             "The source's INFO has no rdb_changes_since_last_save, so nothing shows whether a "
-             "copy is stale. Stop the writers, and import the provider's export.");
+    if (exam->checks->scans && !admin_source_text_has(info, "cmdstat_") &&
+        !admin_source_text_has(info, "rdb_changes_since_last_save:"))
+        find(exam, "changes_hidden", !exam->checks->is_trial,
+             "The source's INFO counts neither changes nor commands, so nothing shows whether a "
+             "copy lacks writes. Stop all writers first. An import with --trial then copies the "
+             "keys, and does not compare them.");
     if (exam->checks->scans)
         return;
     if (admin_source_major_version(info) < 7)
@@ -189,7 +183,7 @@ static enum torc_status commands_check(struct examination *exam)
         if (status == TORC_OK && is_write(reply))
             name_add(writes, name);
     }
-    if (!is_answered(status))
+    if (!admin_source_is_answered(status))
         return status;
     if (status != TORC_OK)
         find(exam, "commands_unchecked", false, "The source's commands were not checked: %s.",
@@ -283,7 +277,7 @@ static enum torc_status buffer_check(struct examination *exam)
     uint64_t needed = exam->write_rate * (exam->memory / TRANSFER_RATE + TRANSFER_START_S);
     enum torc_status status =
         admin_source_ask(exam->link, &reply, "CONFIG GET client-output-buffer-limit");
-    if (!is_answered(status))
+    if (!admin_source_is_answered(status))
         return status;
     if (status != TORC_OK) {
         find(exam, "buffer_unchecked", false,
@@ -307,7 +301,8 @@ static enum torc_status buffer_check(struct examination *exam)
 /* Stops after the role if the server cannot be followed at all, and leaves `spool_needed` 0. */
 static enum torc_status examine(struct examination *exam)
 {
-    enum torc_status status = text_get(exam, "INFO", &exam->info);
+    enum torc_status status =
+        text_get(exam, exam->checks->scans ? "INFO all" : "INFO", &exam->info);
     struct base_bytes info = base_builder_bytes(&exam->info);
     if (status == TORC_OK)
         role_check(exam, info);
@@ -338,13 +333,13 @@ static json_t *report(const struct examination *exam)
     struct admin_text version = admin_source_show(
         admin_source_info_text(info, is_valkey ? "valkey_version" : "redis_version"));
     if (exam->spool_needed != 0 || (exam->checks->scans && !exam->stops))
-        fprintf(out,
-                "%s is %s %s, with %s keys in %s of memory. It takes %s of writes per second.\n",
-                exam->checks->source->name, server, version.text, admin_count(exam->keys).text,
-                admin_bytes(exam->memory).text, admin_bytes(exam->write_rate).text);
+        fprintf(out, "%s is %s %s, with %s keys in %s of memory.\n", exam->checks->source->name,
+                server, version.text, admin_count(exam->keys).text, admin_bytes(exam->memory).text);
     if (exam->spool_needed != 0) {
-        fprintf(out, "The spool needs up to about %s, and has room for %s.\n",
-                admin_bytes(exam->spool_needed).text,
+        fprintf(out,
+                "It takes %s of writes per second. The spool needs up to about %s, and has room "
+                "for %s.\n",
+                admin_bytes(exam->write_rate).text, admin_bytes(exam->spool_needed).text,
                 exam->spool_room == UINT64_MAX ? "an unknown amount"
                                                : admin_bytes(exam->spool_room).text);
     }

@@ -15,6 +15,7 @@
 struct admin_source_checks {
     const struct admin_source *source;
     bool scans;              /* The import needs neither PSYNC nor a spool. */
+    bool is_trial;           /* The copy may lack writes. */
     const char *spool_dir;   /* It need not exist yet. */
     uint64_t spool_size_max; /* 0: only the disk limits the spool. */
     uint64_t database_count; /* torc has so many. */

@@ -196,10 +196,11 @@ enum torc_status admin_source_link_refusal(struct admin_source_link *link, const
             link, TORC_DENIED,
             "does not allow the user to run %s. Grant the right there: ACL SETUSER <user> +%s%s",
             command, command,
-            admin_source_text_has(rest, "to access") ? " %R~*" /* It lacks keys. */
-            : strcmp(command, "psync") == 0          ? " +replconf"
-            : strcmp(command, "replconf") == 0       ? " +psync"
-                                                     : "");
+            strstr(command, "subscribe") != NULL       ? " allchannels"
+            : admin_source_text_has(rest, "to access") ? " %R~*" /* It lacks keys. */
+            : strcmp(command, "psync") == 0            ? " +replconf"
+            : strcmp(command, "replconf") == 0         ? " +psync"
+                                                       : "");
     if (admin_source_text_has(rest, "unknown command") ||
         admin_source_text_has(rest, "unknown subcommand"))
         return admin_source_link_fail(link, TORC_UNSUPPORTED,

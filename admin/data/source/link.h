@@ -70,4 +70,11 @@ enum torc_status admin_source_link_fail(struct admin_source_link *link, enum tor
                                         const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Whether the server has answered, though perhaps with an error. */
+static inline bool admin_source_is_answered(enum torc_status status)
+{
+    return status == TORC_OK || status == TORC_DENIED || status == TORC_UNSUPPORTED ||
+           status == TORC_CONDITION;
+}
+
 #endif /* TORC_ADMIN_DATA_SOURCE_LINK_H */

@@ -94,23 +94,10 @@ static unsigned command_classes(struct base_bytes name)
 
 /* ---- INFO ---- */
 
-static struct admin_audit_look counts_read(struct base_bytes info)
+uint64_t admin_audit_stamp(const struct admin_audit_look *look)
 {
-    return (struct admin_audit_look){
-        .server = base_hash(admin_source_info_text(info, "run_id")) +
-                  base_hash(admin_source_info_text(info, "master_replid")),
-        .changes = admin_source_info_number(info, "rdb_changes_since_last_save", 0),
-        .saved = admin_source_info_number(info, "rdb_last_save_time", 0) +
-                 admin_source_info_number(info, "rdb_saves", 0),
-        .expired = admin_source_info_number(info, "expired_keys", 0),
-        .calls[ADMIN_AUDIT_EVICTION] = admin_source_info_number(info, "evicted_keys", 0)};
-}
-
-uint64_t admin_audit_stamp(struct base_bytes info)
-{
-    const struct admin_audit_look look = counts_read(info);
-    const uint64_t numbers[] = {look.server, look.changes, look.saved,
-                                look.calls[ADMIN_AUDIT_EVICTION]};
+    const uint64_t numbers[] = {look->server, look->changes, look->saved,
+                                look->calls[ADMIN_AUDIT_EVICTION]};
     uint8_t bytes[sizeof(numbers)];
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
         base_put_le64(bytes + i * sizeof(uint64_t), numbers[i]);
@@ -119,7 +106,15 @@ uint64_t admin_audit_stamp(struct base_bytes info)
 
 struct admin_audit_look admin_audit_look_of(struct base_bytes info)
 {
-    struct admin_audit_look look = counts_read(info);
+    struct admin_audit_look look = {
+        .server = base_hash(admin_source_info_text(info, "run_id")) +
+                  base_hash(admin_source_info_text(info, "master_replid")),
+        .changes = admin_source_info_number(info, "rdb_changes_since_last_save", 0),
+        .hides_changes = admin_source_info_text(info, "rdb_changes_since_last_save").size == 0,
+        .saved = admin_source_info_number(info, "rdb_last_save_time", 0) +
+                 admin_source_info_number(info, "rdb_saves", 0),
+        .expired = admin_source_info_number(info, "expired_keys", 0),
+        .calls[ADMIN_AUDIT_EVICTION] = admin_source_info_number(info, "evicted_keys", 0)};
     struct base_bytes name, value;
     while (admin_source_info_next(&info, &name, &value)) {
         if (!base_slice_skip(&name, "cmdstat_"))
@@ -132,10 +127,14 @@ struct admin_audit_look admin_audit_look_of(struct base_bytes info)
             (classes == BIT(CONFIG) ? admin_source_info_part_number(value, "failed_calls") : 0);
         for (unsigned i = 0; i < ADMIN_AUDIT_CLASS_COUNT; i++)
             look.calls[i] += (classes >> i & 1) * calls;
+        if (look.hides_changes && (classes & ~(BIT(HARMLESS) | BIT(CONFIG))) != 0)
+            look.changes += calls;
         /* After CONFIG RESETSTAT, other counts may reach their old values again. The reset counts itself. */
         if (base_slice_is(name, "config|resetstat"))
             look.calls[ADMIN_AUDIT_CONFIG] += 1 + admin_source_info_part_number(value, "usec");
     }
+    if (look.hides_changes) /* CONFIG RESETSTAT then resets the count, as a save does otherwise. */
+        look.saved = look.calls[ADMIN_AUDIT_CONFIG];
     return look;
 }
 
@@ -159,14 +158,16 @@ bool admin_audit_hear(struct admin_audit *audit, struct base_bytes event)
         return false;
     if (base_slice_is(event, "expired"))
         audit->proven |= BIT(EXPIRY);
-    /* An expiry is no change of a client, so it must not vouch for one. */
-    if (base_slice_is(event, "expired") || base_slice_is(event, "hexpired"))
+    /* Valkey reports a write with a time in the past as an expiry. That vouches only for commands that take a time. */
+    if (base_slice_is(event, "expired") || base_slice_is(event, "hexpired")) {
+        audit->heard |= base_slice_is(event, "expired") ? BIT(GENERIC) | BIT(STRING) : BIT(HASH);
         return true;
+    }
     unsigned classes = rule_find(events, event);
     if (classes == 0)
         classes = group_class(event);
     audit->proven |= (classes == BIT(GROUPS) ? BIT(STREAM) : classes) | BIT(ANY);
-    audit->heard++;
+    audit->heard |= BIT(ANY);
     return true;
 }
 
@@ -180,8 +181,9 @@ static const char *loss_find(struct admin_audit *audit, const struct admin_audit
     const unsigned needed = (ran & (BIT(ANY) - 1)) |
                             (look->expired != audit->look.expired ? BIT(GENERIC) | BIT(EXPIRY) : 0);
     /* A write just after a look may be heard before that look's verdict. */
-    const bool is_unexplained = audit->heard + audit->heard_before == 0 &&
-                                (ran & (BIT(GROUPS) | BIT(FUNCTIONS) | BIT(HARMLESS))) == 0;
+    const bool is_unexplained =
+        ((ran | BIT(ANY)) &
+         (audit->heard | audit->heard_before | BIT(GROUPS) | BIT(FUNCTIONS) | BIT(HARMLESS))) == 0;
     if (!look->has_calls) {
         audit->wanted |= BIT(FLUSH); /* No notification proves that class. */
         return "it hides INFO commandstats, so a FLUSHALL would go unnoticed";
@@ -207,9 +209,9 @@ struct admin_audit_verdict admin_audit_judge(struct admin_audit *audit,
     /* A save resets the count of changes. Then every write command counts, also one that has changed nothing. */
     const bool has_saved = look->saved != before->saved || look->changes < before->changes;
     const bool is_other = look->server != before->server;
-    verdict.has_changed =
-        is_other || (ran & (BIT(EVICTION) | BIT(FLUSH))) != 0 ||
-        (has_saved ? ran != 0 || !look->has_calls : look->changes != before->changes);
+    verdict.has_changed = is_other || (ran & (BIT(EVICTION) | BIT(FLUSH))) != 0 ||
+                          ((has_saved || look->hides_changes) && !look->has_calls) ||
+                          (has_saved ? ran != 0 : look->changes != before->changes);
     verdict.has_changed_groups = verdict.has_changed && (ran & BIT(GROUPS)) != 0;
     verdict.has_changed_functions = (ran & BIT(FUNCTIONS)) != 0;
     if (is_other || (ran & BIT(CONFIG)) != 0) {

@@ -36,6 +36,8 @@ struct admin_audit_look {
     uint64_t server; /* Changes with a restart or a failover. */
     uint64_t changes, saved, expired;
     bool has_calls;
+    bool
+        hides_changes; /* Then `changes` counts all write commands, also those without an effect. */
     uint64_t calls[ADMIN_AUDIT_CLASS_COUNT];
 };
 
@@ -44,7 +46,8 @@ struct admin_audit {
     struct admin_audit_look look;
     unsigned proven; /* The server sends these classes. */
     unsigned wanted; /* Commands of these classes have run while they were not proven. */
-    uint64_t heard, heard_before; /* Notifications since the last verdict, and before it. */
+    unsigned heard,
+        heard_before; /* Notifications since the last verdict, and before it, explain these. */
 };
 
 struct admin_audit_verdict {
@@ -68,7 +71,7 @@ struct admin_audit_verdict admin_audit_judge(struct admin_audit *audit,
 bool admin_audit_lacks_classes(const struct admin_audit *audit,
                                char letters[ADMIN_AUDIT_LETTERS_SIZE]);
 
-/* Names the state of a server's data, from a plain INFO. Every write, eviction, save, restart and failover changes it. */
-uint64_t admin_audit_stamp(struct base_bytes info);
+/* Names the state of a server's data. Every write, eviction, save, restart and failover changes it. */
+uint64_t admin_audit_stamp(const struct admin_audit_look *look);
 
 #endif /* TORC_ADMIN_SERVICES_FOLLOW_AUDIT_H */

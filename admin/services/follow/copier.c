@@ -78,9 +78,12 @@ static enum admin_follow_outcome info_read(struct copier_primary *primary,
     if (status != TORC_OK)
         return admin_copier_link_fail(primary, status);
     *ret_look = admin_audit_look_of(reply.text);
-    primary->stamp = admin_audit_stamp(reply.text);
+    /* A trial ignores losses, so no other run may continue or finish its copy. */
+    primary->stamp = primary->copier->follower->wish->import.is_trial
+                         ? primary->copier->next.streams[0].spool_id
+                         : admin_audit_stamp(ret_look);
     primary->keyspace = admin_keyspace_read(reply.text, &primary->copier->next.exclusions);
-    primary->libraries = admin_source_info_number(reply.text, "number_of_libraries", 0);
+    primary->libraries = admin_source_info_number(reply.text, "number_of_libraries", UINT64_MAX);
     primary->rules.has_timed_fields = primary->keyspace.has_timed_fields;
     primary->rules.lacks_field_expiries &= !primary->keyspace.has_timed_fields;
     primary->rules.value_size_max = primary->copier->site->view->map.limits.value_size_max;
@@ -121,9 +124,12 @@ static enum admin_follow_outcome subscribe(struct copier_primary *primary)
                 admin_source_link_error(primary->subscription));
     admin_source_link_close(primary->subscription);
     primary->subscription = NULL;
-    return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_CONDITION
-               ? ADMIN_FOLLOW_DONE
-               : ADMIN_FOLLOW_AGAIN;
+    if (!admin_source_is_answered(status))
+        return ADMIN_FOLLOW_AGAIN;
+    if (!primary->copier->follower->wish->is_alone)
+        admin_service_log(BASE_LOG_WARN, "import_trouble",
+                          "%s. Without notifications, the pause lasts for a whole import", trouble);
+    return ADMIN_FOLLOW_DONE;
 }
 
 /* Notifications since the last commit are lost, so the stored copy counts only if the server's stamp is still the same. */
@@ -199,7 +205,7 @@ static bool pass_is_due(struct copier_primary *primary)
         return true;
     ADMIN_STORE(primary->trouble,
                 "%s %s%s, so its keys are copied only once its writers have stopped. For a short "
-                "pause, set its notify-keyspace-events to EA, and allow PSUBSCRIBE",
+                "pause, set its notify-keyspace-events to EA, and allow PSUBSCRIBE and allchannels",
                 server_of(primary)->name,
                 !primary->audit.look.has_calls ? "hides INFO commandstats"
                 : letters[0] == '\0'           ? "sends no keyspace notifications"

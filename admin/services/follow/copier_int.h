@@ -30,9 +30,9 @@ struct copier_primary {
 
     /* The last look. */
     struct admin_keyspace keyspace;
-    uint64_t stamp, libraries;
-    uint64_t changed_ms;      /* A client last changed the data about then. */
-    uint64_t reached_unix_ms; /* The cluster has all that the server had at this time. */
+    uint64_t stamp, libraries; /* UINT64_MAX: the server does not count its libraries. */
+    uint64_t changed_ms;       /* A client last changed the data about then. */
+    uint64_t reached_unix_ms;  /* The cluster has all that the server had at this time. */
     bool lacks_functions;
 };
 

@@ -243,7 +243,7 @@ enum admin_follow_outcome admin_copier_functions_copy(struct copier_primary *pri
     enum torc_status status = primary->libraries == 0 ? TORC_OK
                                                       : admin_source_ask(primary->link, &libraries,
                                                                          "FUNCTION LIST WITHCODE");
-    if (status != TORC_OK)
+    if (primary->libraries == UINT64_MAX ? !admin_source_is_answered(status) : status != TORC_OK)
         return admin_copier_link_fail(primary, status);
     admin_effect_write(words, 2, batch);
     words[1] = base_bytes_text("LOAD");

@@ -152,6 +152,7 @@ static int source_check(struct follower *follower)
     const struct admin_exclusions *exclusions = &wish->import.exclusions;
     const size_t count = follower->source.layout.count;
     struct admin_source_checks checks = {.scans = wish->scans,
+                                         .is_trial = wish->import.is_trial,
                                          .spool_dir = wish->spool,
                                          .spool_size_max = wish->spool_size_max / count,
                                          .database_count = BASE_DATABASES_MAX,

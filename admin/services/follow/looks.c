@@ -48,7 +48,8 @@ int admin_finish_look(const struct finish *finish, struct finish_primary *primar
 {
     struct admin_source_reply reply;
     const uint64_t at_ms = admin_now_ms();
-    enum torc_status status = admin_finish_ask(primary, &reply, "INFO");
+    enum torc_status status =
+        admin_finish_ask(primary, &reply, finish->is_copied ? "INFO all" : "INFO");
     if (status != TORC_OK)
         return admin_fail("%s%s", admin_source_link_error(primary->link),
                           status == TORC_DENIED ? ". " SAME_OPTIONS : "");
@@ -59,18 +60,18 @@ int admin_finish_look(const struct finish *finish, struct finish_primary *primar
             finish->count > 1
                 ? FAILOVER_ADVICE
                 : "Name the primary, as in `torc-admin import redis://HOST:PORT --finish`");
+    const struct admin_audit_look counts = admin_audit_look_of(info);
     struct finish_look look = {
         .at_ms = at_ms,
         .offset = admin_source_info_number(info, "master_repl_offset", UINT64_MAX),
-        .saved = admin_source_info_number(info, "rdb_last_save_time", 0) +
-                 admin_source_info_number(info, "rdb_saves", 0),
+        .saved = counts.saved,
         .is_before_7 = admin_source_major_version(info) < 7,
         .libraries = admin_source_info_number(info, "number_of_libraries", 0),
-        .stamp = admin_audit_stamp(info),
-        .expired = admin_source_info_number(info, "expired_keys", 0),
+        .stamp = admin_audit_stamp(&counts),
+        .expired = counts.expired,
         .keyspace = admin_keyspace_read(info, &finish->site.position.exclusions)};
-    /* Where the count is hidden, all that the source sends has to count as a write. */
-    look.changes = admin_source_info_number(info, "rdb_changes_since_last_save", look.offset);
+    /* Where the count is hidden, all that the source sends to a replica has to count as a write. */
+    look.changes = counts.hides_changes && !finish->is_copied ? look.offset : counts.changes;
     ADMIN_STORE(look.replication_id, "%s",
                 admin_source_show(admin_source_info_text(info, "master_replid")).text);
     ADMIN_STORE(look.earlier_id, "%s",

@@ -53,9 +53,6 @@ static bool look_take(struct admin_quiet *quiet, const struct admin_source *serv
             (void)admin_source_primary_find(info, &look->primary);
         /* A server's first replica changes its replication id, and the import may be that replica. */
         look->counts.server = base_hash(admin_source_info_text(info, "run_id"));
-        /* Where the count of changes is hidden, the counts of commands must decide, as after a save. */
-        if (admin_source_info_text(info, "rdb_changes_since_last_save").size == 0)
-            look->counts.saved = ++quiet->look_count;
     }
     admin_source_link_close(link);
     return has_info;

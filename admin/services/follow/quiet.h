@@ -15,7 +15,7 @@ struct admin_quiet { /* All zero at first. */
     struct admin_source_layout layout, seen;
     struct quiet_primary *primaries;
     size_t count;
-    uint64_t began_ms, look_count;
+    uint64_t began_ms;
     bool is_written; /* The last failure is a write, and no trouble with a server. */
     char error[ADMIN_SOURCE_ERROR_SIZE];
 };

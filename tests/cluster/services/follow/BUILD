@@ -66,7 +66,10 @@ torc_python_test(
 torc_python_test(
     name = "scan_test",
     script = "scans.py",
-    args = ["with_dump_7"],
+    args = [
+        "with_dump_7",
+        "hidden_counts",
+    ],
 )
 
 # All cases, and the first three also with the servers that TORC_REDIS_SERVERS names.

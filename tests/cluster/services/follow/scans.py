@@ -1,7 +1,10 @@
 #!/usr/bin/python3
 """Imports from servers that forbid PSYNC and CONFIG, as hosted ones do."""
 
+import contextlib
 import random
+import re
+import socket
 import subprocess
 import threading
 import time
@@ -16,6 +19,7 @@ from tests.cluster.lib.waiting import wait_until
 from tests.cluster.services.follow.redis_cluster import FIRST, Source, for_each_server, info
 
 LIBRARY = "#!lua name=moved\nredis.register_function('version', function() return %d end)"
+PROVIDER = 202
 AGAIN = "must be copied again"
 MODULE = r"""
 #include <stdint.h>
@@ -249,6 +253,91 @@ def past_expiries(cluster, program):
     assert torc("MGET", "a", "b") == [None, "2"]
 
 
+class Provider(threading.Thread):
+    """Relays to the source, and takes the lines that match `hidden` out of INFO."""
+
+    def __init__(self, cluster, hidden):
+        super().__init__(daemon=True)
+        self.hidden, self.source = hidden, address(cluster, SOURCE)
+        self.listener = socket.create_server(address(cluster, PROVIDER))
+        self.start()
+
+    def run(self):
+        while True:
+            client, server = self.listener.accept()[0], socket.create_connection(self.source)
+            client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            for work in self.send_commands, self.send_replies:
+                threading.Thread(target=work, args=(client, server), daemon=True).start()
+
+    def send_commands(self, client, server):
+        with contextlib.suppress(OSError):
+            while data := client.recv(65536):
+                server.sendall(data)
+
+    def send_replies(self, client, server):
+        with contextlib.suppress(OSError), server.makefile("rb") as replies:
+            for line in replies:
+                if line.startswith(b"$") and int(line[1:]) >= 0:
+                    text = replies.read(int(line[1:]) + 2)[:-2]
+                    text = re.sub(rb"(?m)^(%s).*\n" % self.hidden, b"", text) if text.startswith(b"# ") else text
+                    line = b"$%d\r\n%s\r\n" % (len(text), text)
+                client.sendall(line)
+
+
+def hidden_counts(cluster):
+    """Azure's INFO has no count of changes. That of Upstash has no counts of commands and no role either."""
+    torc = create(cluster)
+    rights = "on nopass ~* resetchannels +@all".split()
+    source = source_start(cluster, *hosted(events="EA"), "--user", "default", *rights)
+    do(source, [["DEBUG", "POPULATE", 50], ["FUNCTION", "LOAD", LIBRARY % 1]])
+    provider = Provider(cluster, b"rdb_|master_repl|number_of_|cmdstat_|role")
+    words = ["import", source_address(cluster, PROVIDER), "--yes"]
+    assert "--trial" in admin(cluster, *words, expect=2) and not is_closed(cluster)
+    assert "has 50 keys" in admin(cluster, *words, "--trial", expect=0)
+    wait_until(lambda: torc("FLUSHALL") == "OK", "the cluster is open")
+    assert torc("FCALL", "version", 0) == 1
+
+    provider.hidden = b"rdb_|master_repl|number_of_"
+    follower_start(cluster, place=PROVIDER)
+    wait_until(lambda: "+psubscribe allchannels" in log(cluster), "the follower names the missing right")
+    wait_caught_up(cluster)
+    cluster.stop("follower")
+    do(source, [["SET", "key:7", "new"], ["ACL", "SETUSER", "default", "allchannels"]])
+    follower_start(cluster, place=PROVIDER)
+    wait_until(lambda: "had no connection" in log(cluster), "the follower notices its absence")
+    wait_caught_up(cluster)
+    client = Client(address(cluster, SOURCE))
+    writer = Writer(lambda commands: client("INCR", "count"))
+    writer.write_more()
+    assert "still being written" in admin(cluster, "import", "--finish", expect=1)
+    writer.stop()
+    finish(cluster)
+    wait_until(lambda: not is_closed(cluster), "the cluster is open")
+    assert torc("MGET", "key:7", "count") == ["new", str(writer.rounds)]
+
+
+def an_interrupted_trial(cluster):
+    """A trial ignores writes behind its cursor, so the real import must not continue it."""
+    create(cluster)
+    source = source_start(cluster, *hosted())
+    do(source, [["DEBUG", "POPULATE", 6000]])
+
+    def scans_await(more):
+        def scans():
+            return int(source("INFO", "commandstats").partition("cmdstat_scan:calls=")[2].partition(",")[0] or 0)
+        goal = scans() + more
+        wait_until(lambda: scans() >= goal, "the trial reads on")
+
+    words = ["import", source_address(cluster), "--yes"]
+    cluster.running["import"] = subprocess.Popen(admin_words(cluster, *words, "--trial", "--throttle", "64KiB"))
+    scans_await(2)
+    lua(source, 5999, "call('SET', 'key:' .. i, 'new')")
+    scans_await(2)
+    cluster.stop("import")
+    admin(cluster, *words, expect=0)
+    assert_same(cluster, source)
+
+
 def a_module(cluster):
     """Its notes are passed over, and its keys must be excluded, with PSYNC and without."""
     torc = create(cluster)
@@ -309,4 +398,4 @@ def a_redis_cluster(cluster):
 
 
 run(*for_each_server(with_dump, without_dump, past_expiries), stopped_writers, running_writers, silent_changes,
-    a_module, a_redis_cluster)
+    hidden_counts, an_interrupted_trial, a_module, a_redis_cluster)

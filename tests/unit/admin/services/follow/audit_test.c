@@ -77,6 +77,39 @@ Test(audit, a_change_needs_an_explanation)
     cr_assert_not_null(judge(3, 0, CALLS("xack", 1) CALLS("pfcount", 1) CALLS("set", 1)).loss);
 }
 
+/* Valkey counts EXPIRE with 0 as a change, and reports it as an expiry. */
+Test(audit, an_expiry_explains_commands_that_take_a_time)
+{
+    admin_audit_configure(&audit, base_bytes_text("AE"));
+    hear("hexpired");
+    cr_assert_null(judge(1, 0, CALLS("hexpire", 1)).loss);
+    hear("expired");
+    cr_assert_null(judge(2, 0, CALLS("hexpire", 1) CALLS("expire", 1)).loss);
+    hear("expired");
+    cr_assert_not_null(judge(3, 0, CALLS("hexpire", 1) CALLS("expire", 1) CALLS("sadd", 1)).loss);
+}
+
+/* Whether the step from one INFO to the next is a change. The stamps must agree with the verdict. */
+static bool differ(const char *before, const char *after)
+{
+    audit.look = admin_audit_look_of(base_bytes_text(before));
+    const struct admin_audit_look look = admin_audit_look_of(base_bytes_text(after));
+    const bool has_other_stamp = admin_audit_stamp(&audit.look) != admin_audit_stamp(&look);
+    cr_assert_eq(admin_audit_judge(&audit, &look).has_changed, has_other_stamp);
+    return has_other_stamp;
+}
+
+Test(audit, write_commands_count_where_changes_are_hidden)
+{
+    cr_assert_not(differ(CALLS("set", 1), CALLS("set", 1) CALLS("get", 1) CALLS("pfcount", 1)));
+    cr_assert(differ(CALLS("set", 1), CALLS("set", 2)));
+    cr_assert(differ(CALLS("set", 1), CALLS("set", 1) CALLS("flushall", 1)));
+    cr_assert(differ(CALLS("set", 1), CALLS("set", 1) CALLS("config|resetstat", 1)));
+    audit.look = admin_audit_look_of(base_bytes_text("role:master\r\n"));
+    const struct admin_audit_look blind = audit.look;
+    cr_assert_not_null(admin_audit_judge(&audit, &blind).loss);
+}
+
 Test(audit, a_save_hides_no_write)
 {
     cr_assert_not(judge(0, 1, CALLS("get", 5)).has_changed);

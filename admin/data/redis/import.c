@@ -132,9 +132,8 @@ static void source_name(struct import *import)
         exclusions->size == 0 ? 0 : base_hash(base_bytes_of(exclusions->rules, exclusions->size));
     for (size_t i = 0; i < import->wish->file_count; i++)
         sum += import->wish->files[i].facts.checksum;
-    snprintf(import->source, sizeof(import->source),
-             ADMIN_MARK_OF_IMPORT "%016" PRIx64 " (%zu file%s)", sum, import->wish->file_count,
-             import->wish->file_count == 1 ? "" : "s");
+    ADMIN_STORE(import->source, ADMIN_MARK_OF_IMPORT "%016" PRIx64 " (%zu file%s)", sum,
+                import->wish->file_count, import->wish->file_count == 1 ? "" : "s");
 }
 
 static int survey(struct import *import)
@@ -331,8 +330,7 @@ static int agree(struct import *import, uint64_t count)
     if (admin_mark_is_of_snapshot(map->settings.loading))
         memcpy(import->source, map->settings.loading, sizeof(import->source));
     else if (import->server != NULL && count == 0 && !resumes)
-        snprintf(import->source, sizeof(import->source), ADMIN_MARK_OF_SNAPSHOT "%.100s",
-                 import->server->name);
+        ADMIN_STORE(import->source, ADMIN_MARK_OF_SNAPSHOT "%.100s", import->server->name);
     if (resumes && strcmp(map->settings.loading, import->source) != 0)
         return admin_loading_refuse(map->settings.loading, "imported");
     fprintf(admin_out(), "%s keys go into cluster %s, which has %s%s.\n",

@@ -43,8 +43,8 @@ static bool place_set(struct admin_source *source, bool is_tls, const char *host
         return false;
     memcpy(source->host, address.host, sizeof(address.host));
     source->port = (uint16_t)port;
-    snprintf(source->name, sizeof(source->name), "%s://%s", is_tls ? "rediss" : "redis",
-             net_address_join(source->host, source->port, joined));
+    ADMIN_STORE(source->name, "%s://%s", is_tls ? "rediss" : "redis",
+                net_address_join(source->host, source->port, joined));
     return true;
 }
 
@@ -192,7 +192,7 @@ static int tls_load(struct admin_source *source, bool is_tls,
     struct net_address address;
     if (!host_read(name, &address))
         return admin_refuse("--source-tls-name must be a host name or an IP address");
-    snprintf(source->tls_name, sizeof(source->tls_name), "%s", address.host);
+    ADMIN_STORE(source->tls_name, "%s", address.host);
     source->tls = tls_client_context_load(&config, text);
     return source->tls != NULL ? 0 : admin_refuse("%s", text);
 }

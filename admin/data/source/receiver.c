@@ -69,8 +69,7 @@ static bool lacks_writes(const struct admin_source_shared *shared, struct base_b
 static enum outcome link_failure(struct receiver *receiver, enum torc_status status)
 {
     if (receiver->link != NULL)
-        snprintf(receiver->error, sizeof(receiver->error), "%s",
-                 admin_source_link_error(receiver->link));
+        ADMIN_STORE(receiver->error, "%s", admin_source_link_error(receiver->link));
     return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_MALFORMED
                ? UNFIT
                : UNAVAILABLE;
@@ -207,9 +206,9 @@ static enum outcome cannot_continue(struct receiver *receiver, enum admin_source
         [ADMIN_SOURCE_OUTRUN] = "its backlog no longer has the writes since then. " START_ANEW
                                 ". Raise the source's repl-backlog-size first",
     };
-    snprintf(receiver->error, sizeof(receiver->error),
-             "%s cannot continue the stream at offset %" PRIu64 ": %s", receiver->server.name,
-             admin_source_spool_facts(receiver->shared->spool).synced.offset, reasons[verdict]);
+    ADMIN_STORE(receiver->error, "%s cannot continue the stream at offset %" PRIu64 ": %s",
+                receiver->server.name,
+                admin_source_spool_facts(receiver->shared->spool).synced.offset, reasons[verdict]);
     receiver->needs_snapshot = true;
     return verdict == ADMIN_SOURCE_UNRELATED ? UNFIT : DEAD_END;
 }

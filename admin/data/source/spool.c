@@ -302,7 +302,7 @@ static enum torc_status recover(struct admin_source_spool *spool,
 
 static enum torc_status lock(struct admin_source_spool *spool, char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    if (mkdir(spool->dir, 0700) == 0 ? !base_directory_sync(admin_text("%s/..", spool->dir).text)
+    if (mkdir(spool->dir, 0700) == 0 ? !base_directory_sync(admin_path(spool->dir, "..").text)
                                      : errno != EEXIST) {
         (void)fail(spool, "make", error);
         return TORC_IO;
@@ -334,9 +334,9 @@ enum torc_status admin_source_spool_open(const char *dir, uint64_t size_max,
                               : SEGMENT_SIZE_MAX;
     spool->record = base_builder_empty(base_allocator_system());
     pthread_mutex_init(&spool->mutex, NULL);
-    snprintf(spool->dir, sizeof(spool->dir), "%s", dir);
-    snprintf(spool->snapshot_path, sizeof(spool->snapshot_path), "%s/" SNAPSHOT_NAME, spool->dir);
-    snprintf(spool->head_path, sizeof(spool->head_path), "%s/" HEAD_NAME, spool->dir);
+    ADMIN_STORE(spool->dir, "%s", dir);
+    ADMIN_STORE(spool->snapshot_path, "%s/" SNAPSHOT_NAME, spool->dir);
+    ADMIN_STORE(spool->head_path, "%s/" HEAD_NAME, spool->dir);
     errno = ENAMETOOLONG;
     if (strlen(dir) < sizeof(spool->dir) || fail(spool, "open", error))
         status = lock(spool, error);

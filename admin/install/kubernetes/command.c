@@ -59,7 +59,7 @@ static int mark_ready(const char *path)
 
 static int run(struct admin_kube_round *round, const char *work_dir)
 {
-    struct admin_text ready = admin_text("%s/ready", work_dir);
+    struct admin_text ready = admin_path(work_dir, "ready");
     ADMIN_STORE(round->profile, "%s/profile", work_dir);
     ADMIN_STORE(round->new_profile, "%s/new", work_dir);
     if (mkdir(round->profile, S_IRWXU) != 0 && errno != EEXIST)

@@ -46,9 +46,8 @@ static void drop_output(void)
 static int make_profile(const struct admin_kube_round *round)
 {
     struct admin_text hosts = {""};
-    for (uint32_t i = 0; i < SEED_COUNT; i++) {
+    for (uint32_t i = 0; i < SEED_COUNT; i++)
         admin_text_add(&hosts, "%s%s", i == 0 ? "" : ",", admin_kube_host(round, i).text);
-    }
     struct admin_text port = admin_text("%u", (uint16_t)round->port);
     say(round, "Making the keys, the certificate and the password.");
     drop_output();

@@ -14,6 +14,7 @@
 #include "admin/data/source/promotions.h"
 #include "admin/services/follow/finish_int.h"
 #include "lib/base/key.h"
+#include "lib/base/slice.h"
 
 enum {
     QUIET_MS = 1000, /* Without a pause, the source must have had no write for so long. */
@@ -30,14 +31,20 @@ enum {
 
 /* ---- The follower ---- */
 
+/* A follower of 0.23 sends only the text. */
+static bool is_superseded_for_previous_release(const struct admin_tool_report *report)
+{
+    return base_starts_with(report->trouble, "a replica of the source has become a primary");
+}
+
 /* Fails if another server than the source may take writes. */
 static int servers_check(struct finish *finish)
 {
     char error[ADMIN_SOURCE_ERROR_SIZE];
     if (!admin_finish_servers_are_steady(finish, error))
         return admin_fail("%s. " CLOSED, error);
-    const Torc__Wire__ToolReport *report = admin_finish_follower_report(finish->site.view);
-    if (report == NULL || strstr(report->trouble, ADMIN_SOURCE_PROMOTED) != report->trouble)
+    const struct admin_tool_report *report = admin_finish_follower_report(finish->site.view);
+    if (report == NULL || !(report->is_superseded || is_superseded_for_previous_release(report)))
         return 0;
     return admin_fail(
         "%s. After a failover, by Sentinel or by hand, follow that server. If the application does "

@@ -74,7 +74,7 @@ bool admin_finish_servers_are_steady(struct finish *finish, char error[ADMIN_SOU
 int admin_finish_position_read(struct finish *finish, bool *ret_has_answered);
 bool admin_finish_is_open(struct finish *finish);
 /* Returns the follower's newest report, or NULL. Valid until the view is refreshed. */
-const Torc__Wire__ToolReport *admin_finish_follower_report(struct admin_view *view);
+const struct admin_tool_report *admin_finish_follower_report(struct admin_view *view);
 /* Returns the follower's last message if it has stopped, or NULL. Valid as above. */
 const char *admin_finish_follower_trouble(struct admin_view *view);
 

@@ -7,6 +7,7 @@
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/services.h"
 #include "admin/configure/settings/commands.h"
 #include "admin/data/source/checks.h"
 #include "admin/services/follow/effect.h"
@@ -60,9 +61,10 @@ static int spools_open(struct follower *follower)
 static int migration_refuse(struct follower *follower, char error[ADMIN_SOURCE_ERROR_SIZE])
 {
     admin_append(error, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
-    Torc__Wire__ToolReport report =
-        admin_service_report(TORC__WIRE__TOOL_REPORT__KIND__IMPORT, "stopped", error);
-    report.point_ms = follower->site.position.unix_ms;
+    const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
+                                             .phase = "stopped",
+                                             .trouble = error,
+                                             .point_ms = follower->site.position.unix_ms};
     if (!admin_is_dry_run)
         admin_service_report_send(&follower->site.view->map, &report);
     return admin_fail("%s. The cluster stays closed", error);

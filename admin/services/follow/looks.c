@@ -257,15 +257,15 @@ bool admin_finish_is_open(struct finish *finish)
     return !admin_follow_is_marked(finish->site.view);
 }
 
-const Torc__Wire__ToolReport *admin_finish_follower_report(struct admin_view *view)
+const struct admin_tool_report *admin_finish_follower_report(struct admin_view *view)
 {
     admin_view_refresh_patiently(view);
-    return admin_status_tool(&view->status, TORC__WIRE__TOOL_REPORT__KIND__IMPORT);
+    return admin_status_tool_report(&view->status, ADMIN_TOOL_IMPORT);
 }
 
 const char *admin_finish_follower_trouble(struct admin_view *view)
 {
-    const Torc__Wire__ToolReport *newest = admin_finish_follower_report(view);
+    const struct admin_tool_report *newest = admin_finish_follower_report(view);
     if (newest != NULL && strcmp(newest->phase, "stopped") == 0)
         return newest->trouble;
     return newest != NULL && newest->age_ms > SILENT_MS ? "it no longer reports. Start it again"

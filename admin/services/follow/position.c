@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/slice.h"
 
 enum { FORMAT_OF_ONE = 1, FORMAT = 2 };
 enum { HAS_TLS = 1, HAS_EXCLUDED_KEYS = 2, LACKS_SUSPECTS = 4, FLAGS_MAX = 7 };
@@ -36,7 +37,7 @@ static const char *const copy_states[] = {COPY_PREFIX "stale-", COPY_PREFIX "par
 
 static bool id_begins(const struct admin_follow_stream *stream, const char *prefix)
 {
-    return strncmp(stream->replication_id, prefix, strlen(prefix)) == 0;
+    return base_starts_with(stream->replication_id, prefix);
 }
 
 bool admin_follow_position_is_copied(const struct admin_follow_position *position)

@@ -5,6 +5,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
+#include "admin/client/services.h"
 #include "admin/client/target.h"
 #include "admin/data/source/promotions.h"
 #include "admin/services/follow/lag.h"
@@ -34,6 +35,7 @@ struct sight {
     bool lacks_snapshot_size;
     bool catches_up;
     char trouble[ADMIN_SOURCE_ERROR_SIZE];
+    bool is_superseded; /* The trouble is that a replica of the source has become a primary. */
 };
 
 struct admin_reporter {
@@ -118,7 +120,8 @@ static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
         if (source.promoted.port != 0)
             promoted = source.promoted;
     }
-    if (ret_sight->trouble[0] == '\0' && promoted.port != 0)
+    ret_sight->is_superseded = ret_sight->trouble[0] == '\0' && promoted.port != 0;
+    if (ret_sight->is_superseded)
         ADMIN_STORE(ret_sight->trouble, ADMIN_SOURCE_PROMOTED ": %s",
                     admin_address(promoted.host, promoted.port).text);
     reporter->reached_ms = ret_sight->reached_ms;
@@ -207,12 +210,14 @@ static void show(struct admin_reporter *reporter, const struct sight *sight, uin
 
 static void report_send(const struct admin_reporter *reporter, const struct sight *sight)
 {
-    Torc__Wire__ToolReport report = admin_service_report(TORC__WIRE__TOOL_REPORT__KIND__IMPORT,
-                                                         phase_names[sight->phase], sight->trouble);
-    report.lag_bytes = sight->lag_bytes;
-    report.lag_ms = sight->lag_ms;
-    report.point_ms = sight->reached_ms;
-    report.catches_up = sight->catches_up;
+    const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
+                                             .phase = phase_names[sight->phase],
+                                             .trouble = sight->trouble,
+                                             .lag_bytes = sight->lag_bytes,
+                                             .lag_ms = sight->lag_ms,
+                                             .point_ms = sight->reached_ms,
+                                             .catches_up = sight->catches_up,
+                                             .is_superseded = sight->is_superseded};
     admin_service_report_send(&reporter->map, &report);
 }
 

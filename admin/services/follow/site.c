@@ -50,17 +50,17 @@ void admin_follow_site_close(struct admin_follow_site *site)
  * `--finish` has just opened. */
 static bool mark_change(struct admin_follow_site *site, const char *source, bool begins)
 {
-    char copy[CLUSTER_SOURCE_SIZE], text[ADMIN_PLACE_TEXT_SIZE];
     const struct cluster_map_settings *settings = &site->view->map.settings;
-    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
-    snprintf(copy, sizeof(copy), "%.*s", CLUSTER_SOURCE_SIZE - 1, source);
-    change.source = copy;
-    change.begins = change.renews = begins;
-    change.mark = begins ? WIRE_MARK_FOLLOWS : WIRE_MARK_RESTORE;
-    change.settings_version = settings->version;
-    Torc__Wire__Place place = ADMIN_PLACE(SET_LOADING, set_loading, &change);
-    if (!admin_settings_try(site->view, &place, text)) {
-        (void)note(site, ADMIN_FOLLOW_AGAIN, text);
+    const struct admin_text shortened = admin_text("%.*s", CLUSTER_SOURCE_SIZE - 1, source);
+    const struct admin_loading change = {.source = shortened.text,
+                                         .begins = begins,
+                                         .renews = begins,
+                                         .mark = begins ? WIRE_MARK_FOLLOWS : WIRE_MARK_RESTORE,
+                                         .settings_version = settings->version};
+    const struct admin_outcome outcome =
+        admin_settings_send(site->view, admin_change_loading(change));
+    if (outcome.status != TORC_OK) {
+        (void)note(site, ADMIN_FOLLOW_AGAIN, outcome.text);
         return false;
     }
     (void)note(site, ADMIN_FOLLOW_AGAIN, "another command has changed the cluster's settings");
@@ -257,9 +257,8 @@ bool admin_follow_site_count_rows(struct admin_follow_site *site, uint64_t *ret_
     uint64_t count = 0;
     admin_view_refresh_patiently(site->view);
     for (uint32_t i = 1; i < view->map.group_count; i++) {
-        const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[i]);
-        const Torc__Wire__ReplicaStatus *status =
-            leader == NULL ? NULL : admin_view_replica(view, leader);
+        const struct admin_replica_report *status =
+            admin_view_shard(view, view->map.groups[i].id).leader;
         if (status == NULL || !status->knows_keys) {
             snprintf(site->trouble, sizeof(site->trouble),
                      "shard %u has no leader that knows the number of its keys",

@@ -89,9 +89,10 @@ static void views_tell(Torc__Wire__Backup__Step what)
     Torc__Wire__Backup step = TORC__WIRE__BACKUP__INIT;
     step.cut = cuts;
     step.step = what;
-    for (uint32_t node = 1; node <= TRIO_NODES; node++)
+    for (uint32_t node = 1; node <= TRIO_NODES; node++) {
         step.id = ++client.question;
-    cut_send(&client, node, ADMIN_BARE(WIRE_TYPE_BACKUP, step));
+        cut_send(&client, node, ADMIN_BARE(WIRE_TYPE_BACKUP, step));
+    }
 }
 
 /* Returns SIZE_MAX if the walk fails. */

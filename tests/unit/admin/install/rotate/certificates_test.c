@@ -70,7 +70,7 @@ Test(rotation_certificates, a_rebuilt_profile_learns_the_machines_that_joined_la
                                        {.id = 2, .address = "tcp://d:7402"},
                                        {.id = 3, .address = "tcp://e.db.test:7401"},
                                        {.id = 4, .address = "tcp://stolen:7401"}};
-    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
+    const struct admin_router_report report = {.id = "", .host = ""};
     struct admin_router router = {
         .state = WIRE_ROUTER_SERVING, .address = "lb:7379", .peer = "", .report = &report};
     profile_begin();

@@ -438,8 +438,9 @@ static uint64_t client_write(struct world *world, uint32_t group, struct wire_op
         if (tries == 1000)
             world_fail(WORLD_PROGRESS, "the open standby takes no write");
         if (trio_leader(world->trio, group) != 0)
-            on_send(world, cluster_map_find_node(&world->map, trio_leader(world->trio, group)),
-                    &body.base, base_bytes_of(bytes, size));
+            on_send(
+                world, cluster_map_find_node(&world->map, trio_leader(world->trio, group)),
+                (struct admin_message){WIRE_TYPE_REQUEST, &body.base, base_bytes_of(bytes, size)});
         world_run(world, 10);
     }
     return info_of(world, trio_leader(world->trio, group), group).clock;

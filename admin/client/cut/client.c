@@ -1,7 +1,6 @@
 #include "admin/client/cut/client.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 
 #include "admin/cli/text.h"
 #include "lib/wire/superseded.h"

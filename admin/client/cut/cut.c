@@ -1,11 +1,9 @@
 #include "admin/client/cut/cut.h"
 
-#include <sys/random.h>
 #include <time.h>
 
 #include "admin/cli/interrupt.h"
 #include "admin/client/cut/lines.h"
-#include "lib/base/assert.h"
 #include "lib/base/clock.h"
 #include "lib/base/entropy.h"
 

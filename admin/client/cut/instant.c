@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "admin/cli/text.h"
-#include "admin/client/leader.h"
 #include "admin/client/cut/survey.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/codec.h"

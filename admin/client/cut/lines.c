@@ -1,7 +1,6 @@
 #include "admin/client/cut/lines.h"
 
 #include <string.h>
-#include <sys/random.h>
 
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"

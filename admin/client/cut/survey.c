@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "admin/client/leader.h"
 #include "lib/base/search.h"
 
 enum { VOTERS_MAX = CLUSTER_REPLICAS_MAX + 1 };

@@ -2,15 +2,12 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/random.h>
-#include <unistd.h>
 
 #include "admin/cli/interrupt.h"
 #include "admin/cli/report.h"
 #include "admin/data/objects/open.h"
 #include "lib/base/assert.h"
 #include "lib/base/entropy.h"
-#include "lib/base/log_journal.h"
 #include "lib/base/slice.h"
 
 enum { DIGITS = ADMIN_BUCKET_FOLDER_SIZE - 1 };

@@ -3,10 +3,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "admin/cli/directory.h"
 #include "admin/cli/frame.h"
@@ -24,7 +21,6 @@
 #include "admin/client/view.h"
 #include "admin/client/cut/cut.h"
 #include "admin/data/objects/open.h"
-#include "lib/base/log_journal.h"
 #include "ring/cluster/settings.h"
 
 enum { TRIES_MAX = 8, BUSY_TRIES_MAX = 240, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };

@@ -4,22 +4,31 @@
 #include <string.h>
 
 #include "admin/cli/interrupt.h"
+#include "admin/cli/wait.h"
+#include "admin/client/view.h"
+#include "admin/client/vnode_rows.h"
 #include "admin/data/backup/parts.h"
 #include "admin/data/backup/receipts.h"
 #include "admin/data/backup/refill.h"
 #include "admin/data/backup/settings.h"
 #include "admin/data/backup/shift.h"
-#include "admin/data/backup/swaps.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/configure/settings/commands.h"
 #include "lib/base/glob.h"
+#include "lib/base/hlc.h"
 #include "lib/base/key.h"
 #include "lib/collection/head.h"
 #include "router/resp/empty_key.h"
 
-enum { PASSES_MAX = 3, LEFT_SHOWN_MAX = 20, EXIT_KEYS_LEFT = 3 };
+enum {
+    TRIES_MAX = 20,
+    RETRY_PAUSE_MS = 500,
+    PASSES_MAX = 3,
+    LEFT_SHOWN_MAX = 20,
+    EXIT_KEYS_LEFT = 3
+};
 
 /* A shard holds 4 GiB of long transactions, with the keys of their pages and those of other clients. */
 #define COLLECTION_SIZE_MAX (UINT64_C(3) << 30)
@@ -109,13 +118,51 @@ static bool takes_functions(const struct missing *run)
            run->functions.size <= map->limits.value_size_max;
 }
 
+/* ---- When the databases were last swapped ---- */
+
+/* Each swap writes the table of databases in every vnode, and the version of a row is the time of its write.
+ * No operation of a client may read a table. But in its vnode it has the lowest token, so the first rows have it. */
+static bool swap_ask(const struct admin_view *view, struct admin_caller *caller,
+                     uint64_t *ret_unix_ms)
+{
+    struct admin_vnode_page page = {.caller = caller,
+                                    .address =
+                                        admin_view_shard(view, view->map.owners[0]).leader_address,
+                                    .shard = view->map.owners[0],
+                                    .vnode_bits = view->map.vnode_bits};
+    if (page.address == NULL || admin_vnode_page_next(&page) != NULL)
+        return false;
+    *ret_unix_ms = 0;
+    for (size_t i = 0; i < page.count; i++) {
+        if (base_key_read(page.rows[i].key).kind == BASE_KEY_TABLE)
+            *ret_unix_ms = base_hlc_to_ms(page.rows[i].version);
+    }
+    admin_vnode_page_free(&page);
+    return true;
+}
+
+/* *ret_unix_ms is the time of the last SWAPDB by the shard's clock, or 0 if there never was one. Refreshes the view
+ * if it has to try again. False: no leader has answered for some seconds. */
+static bool last_swap_find(struct admin_view *view, uint64_t *ret_unix_ms)
+{
+    struct admin_caller *caller = admin_caller_new(&view->map.cluster);
+    bool is_known = swap_ask(view, caller, ret_unix_ms);
+    struct admin_wait wait = admin_wait_tries(TRIES_MAX, RETRY_PAUSE_MS);
+    while (!is_known && admin_wait_next(&wait)) {
+        admin_view_refresh(view);
+        is_known = swap_ask(view, caller, ret_unix_ms);
+    }
+    admin_caller_free(caller);
+    return is_known;
+}
+
 /* ---- Before the first write ---- */
 
 /* After a swap all keys of both databases seem to be missing, and only the operator knows where they belong. */
 static int check_swaps(struct missing *run)
 {
     const struct admin_missing_wish *wish = run->wish;
-    if (!admin_last_swap(run->view, &run->swapped_ms))
+    if (!last_swap_find(run->view, &run->swapped_ms))
         return admin_fail("shard %u has no leader that answers, so nothing was restored. "
                           "`torc-admin status` may say more",
                           run->view->map.owners[0]);
@@ -308,7 +355,7 @@ static int conclude(struct missing *run, bool is_complete)
         code = EXIT_KEYS_LEFT;
     if (!is_complete)
         code = 1;
-    else if (admin_last_swap(run->view, &swapped_ms) && swapped_ms > run->swapped_ms)
+    else if (last_swap_find(run->view, &swapped_ms) && swapped_ms > run->swapped_ms)
         code = admin_fail("a SWAPDB ran meanwhile, so the keys of a swapped database may be "
                           "spread over both databases");
     if (admin_is_json)

@@ -1,6 +1,5 @@
 #include "admin/data/backup/receipts.h"
 
-#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "lib/base/glob.h"
 #include "lib/collection/words.h"

@@ -1,7 +1,5 @@
 #include "admin/data/backup/refill.h"
 
-#include <sys/random.h>
-
 #include "admin/cli/wait.h"
 #include "admin/client/patience.h"
 #include "admin/data/backup/handle.h"

@@ -6,7 +6,6 @@
 #include "admin/configure/config/catalog.h"
 #include "admin/configure/settings/commands.h"
 #include "lib/base/version.h"
-#include "ring/cluster/codec.h"
 
 /* ---- The plan ---- */
 

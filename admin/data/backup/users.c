@@ -1,6 +1,5 @@
 #include "admin/data/backup/users.h"
 
-#include <limits.h>
 #include <string.h>
 
 #include "admin/client/access.h"
@@ -9,7 +8,6 @@
 #include "router/acl/user.h"
 #include "admin/cli/frame.h"
 #include "admin/configure/access/admission.h"
-#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
 #include "admin/client/target.h"

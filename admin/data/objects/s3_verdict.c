@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/report.h"
-
 enum { QUOTE_SIZE = 8, CLOCK_LEAD_MAX_S = 600 /* Amazon allows 15 minutes. */ };
 
 static const struct {

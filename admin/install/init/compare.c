@@ -1,6 +1,5 @@
 #include "admin/install/init/compare.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/protocols.h"

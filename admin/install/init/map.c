@@ -3,10 +3,8 @@
 #include <string.h>
 
 #include "admin/client/map.h"
-#include "lib/base/alloc.h"
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
-#include "ring/cluster/codec.h"
 #include "ring/cluster/spread.h"
 #include "ring/plan/vnodes/planner.h"
 

@@ -40,12 +40,12 @@ static void take_members(const struct admin_kube_round *round, const struct admi
     const struct cluster_map *map = &view->map;
     facts->is_made = map->access_version > 0;
     facts->is_old = admin_level_is_old(view->status.map);
-    facts->has_leader = admin_view_leader(view, &map->groups[0]) != NULL;
+    facts->has_leader = admin_view_is_led(view, CLUSTER_PLACEMENT_GROUP);
     facts->has_order = cluster_order_is_under_way(&map->order);
     for (uint32_t at = 0; at < map->node_count; at++) {
         const struct cluster_map_node *node = &map->nodes[at];
         const uint32_t ordinal = ordinal_of(round, node->address);
-        const bool is_empty = node->state == CLUSTER_NODE_ACTIVE && view->replies[at] != NULL &&
+        const bool is_empty = node->state == CLUSTER_NODE_ACTIVE && view->reports[at] != NULL &&
                               !cluster_map_has_replicas_on(map, node->id);
         if (ordinal == ADMIN_KUBE_PODS_MAX)
             facts->has_outsider = true;
@@ -57,15 +57,15 @@ static void take_members(const struct admin_kube_round *round, const struct admi
 static enum admin_kube_pod judge(const struct admin_view *view, const struct admin_found *found)
 {
     const struct cluster_map *map = &view->map;
-    if (found->reply == NULL)
+    if (found->report == NULL)
         return ADMIN_KUBE_SILENT;
-    if (!found->reply->initialised)
+    if (!found->report->initialised)
         return ADMIN_KUBE_BLANK;
     const bool has_left = memcmp(&found->cluster, &map->cluster, WIRE_ID_SIZE) == 0 &&
                           cluster_map_had_node(map, found->node.id) &&
                           cluster_map_find_node(map, found->node.id) == NULL;
     /* A node that `recover` has left out may have the only copy of some writes. */
-    const bool may_have_more = map->recovery.begun != 0 && found->reply->n_replicas > 0;
+    const bool may_have_more = map->recovery.begun != 0 && found->report->replica_count > 0;
     return has_left && !may_have_more ? ADMIN_KUBE_LEFT : ADMIN_KUBE_FOREIGN;
 }
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "router/acl/password.h"
-#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/install/cluster/files.h"
 #include "lib/base/assert.h"

@@ -7,7 +7,6 @@
 #include "admin/client/level.h"
 #include "admin/client/target.h"
 #include "admin/install/setup/run.h"
-#include "lib/base/hex.h"
 #include "shard/store/driver/directory.h"
 
 static const struct store_directory_expectation expectation = {.feature_level_max = UINT32_MAX,

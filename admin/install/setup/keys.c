@@ -10,7 +10,6 @@
 #include "admin/install/cluster/retired.h"
 #include "admin/install/cluster/review.h"
 #include "admin/install/setup/run.h"
-#include "lib/base/hex.h"
 #include "lib/base/slice.h"
 #include "router/tls/facts.h"
 #include "router/tls/inspect.h"

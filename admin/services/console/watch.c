@@ -4,15 +4,14 @@
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/hot.h"
 #include "admin/client/map.h"
+#include "admin/client/txns.h"
 #include "admin/services/console/fields.h"
 #include "admin/services/console/series.h"
 #include "admin/services/console/state.h"
 #include "admin/services/console/usage.h"
-#include "admin/inspect/hot/hot.h"
 #include "admin/inspect/status/advice.h"
-#include "admin/inspect/status/health.h"
-#include "admin/inspect/txn/ask.h"
 #include "lib/base/assert.h"
 #include "lib/base/clock.h"
 

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/client/name_wait.h"
 #include "admin/data/backup/spool.h"

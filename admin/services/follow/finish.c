@@ -11,7 +11,6 @@
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/configure/settings/commands.h"
-#include "admin/data/source/promotions.h"
 #include "admin/services/follow/finish_int.h"
 #include "lib/base/key.h"
 #include "lib/base/slice.h"

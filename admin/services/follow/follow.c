@@ -12,7 +12,6 @@
 #include "admin/data/source/checks.h"
 #include "admin/services/follow/effect.h"
 #include "admin/services/follow/follower_int.h"
-#include "admin/services/frame/nodes.h"
 #include "admin/services/frame/service.h"
 #include "lib/base/assert.h"
 #include "lib/base/key.h"

@@ -16,7 +16,6 @@
 #include "admin/services/follow/primaries.h"
 #include "lib/base/hash.h"
 #include "lib/base/word.h"
-#include "lib/net/address.h"
 
 #define SAME_OPTIONS                                                                               \
     "--finish needs all --source- options of the follower, which has printed the whole command"

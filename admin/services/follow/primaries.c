@@ -1,6 +1,5 @@
 #include "admin/services/follow/primaries.h"
 
-#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -9,7 +8,6 @@
 #include "admin/data/source/visit.h"
 #include "admin/services/frame/log.h"
 #include "lib/base/assert.h"
-#include "lib/net/address.h"
 
 enum torc_status admin_primaries_find(const struct admin_source *source,
                                       const struct admin_follow_position *position,

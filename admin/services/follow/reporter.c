@@ -10,10 +10,8 @@
 #include "admin/data/source/promotions.h"
 #include "admin/services/follow/lag.h"
 #include "admin/services/frame/log.h"
-#include "admin/services/frame/nodes.h"
 #include "lib/base/assert.h"
 #include "lib/base/thread.h"
-#include "lib/net/address.h"
 
 enum {
     LOOK_MS = 100,

@@ -2,7 +2,6 @@
 
 #include "admin/cli/text.h"
 #include "admin/cli/wait.h"
-#include "admin/client/call.h"
 #include "admin/client/level.h"
 #include "admin/client/status.h"
 #include "admin/services/frame/log.h"

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 
-#include "lib/wire/superseded.h"
 #include "ring/cluster/settings.h"
 
 enum {

@@ -10,7 +10,6 @@
 #include "admin/data/history/read/reader.h"
 #include "admin/data/objects/open.h"
 #include "admin/services/frame/log.h"
-#include "admin/services/frame/nodes.h"
 #include "admin/services/frame/service.h"
 #include "admin/services/record/upkeep.h"
 #include "admin/services/record/workers.h"

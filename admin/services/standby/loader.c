@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdio.h>
 
 #include "admin/cli/text.h"
 #include "admin/data/points/lineage.h"

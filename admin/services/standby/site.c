@@ -20,7 +20,6 @@
 #include "admin/client/cut/lines.h"
 #include "admin/data/history/time/times.h"
 #include "admin/data/objects/open.h"
-#include "admin/services/frame/nodes.h"
 #include "admin/services/standby/spool.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"

@@ -5,7 +5,6 @@
 #include "admin/services/standby/spool.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "admin/cli/text.h"
 #include "lib/base/hash.h"

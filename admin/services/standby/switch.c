@@ -3,7 +3,6 @@
  * last. So it can be killed and repeated, and at most one cluster is open.
  */
 #include <errno.h>
-#include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -241,7 +240,7 @@ static void unreachable_warn(const struct end *end)
     struct admin_text nodes = {""};
     uint32_t count = 0;
     for (uint32_t i = 0; i < view->map.node_count; i++) {
-        if (view->replies[i] == NULL && count++ < LISTED_MAX)
+        if (view->reports[i] == NULL && count++ < LISTED_MAX)
             admin_text_add(&nodes, "%snode %u", count == 1 ? "" : ", ", view->map.nodes[i].id);
     }
     if (count > 0)

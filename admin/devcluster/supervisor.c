@@ -110,7 +110,8 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
 {
     char stamp[16], text[ADMIN_SAID_SIZE];
     struct tm local;
-    strftime(stamp, sizeof(stamp), "%H:%M:%S", localtime_r(&(time_t){time(NULL)}, &local));
+    strftime(stamp, sizeof(stamp), "%H:%M:%S",
+             localtime_r(&(time_t){(time_t)(admin_unix_ms() / 1000)}, &local));
     ADMIN_FORMAT(text, format);
     admin_print(stderr, "%s %s\n", stamp, text);
 }

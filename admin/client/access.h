@@ -67,16 +67,5 @@ enum torc_status admin_access_ask_users(struct admin_caller *caller, const char 
  */
 struct admin_outcome admin_access_send(const struct cluster_map *map, struct admin_access_edit edit,
                                        uint64_t *ret_version);
-/* PREVIOUS { */
-enum torc_status admin_access_change(const struct cluster_map *map,
-                                     Torc__Wire__ChangeAccess *change,
-                                     char ret_text[ADMIN_PLACE_TEXT_SIZE],
-                                     uint64_t *ret_version) TORC_MUST_CHECK;
-/* The same for one key. TORC_OK also if the record has it already, with this name and role. */
-enum torc_status admin_access_add_key(const struct cluster_map *map, const struct access_key *key,
-                                      char ret_text[ADMIN_PLACE_TEXT_SIZE],
-                                      uint64_t *ret_version) TORC_MUST_CHECK;
-
-/* } PREVIOUS */
 
 #endif /* TORC_ADMIN_CLIENT_ACCESS_H */

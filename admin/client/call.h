@@ -97,6 +97,4 @@ void admin_ask_each(const struct wire_id *cluster, size_t count,
 
 enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 512 };
 
-#include "admin/client/messages.h" /* PREVIOUS */
-
 #endif /* TORC_ADMIN_CLIENT_CALL_H */

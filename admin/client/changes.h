@@ -132,17 +132,4 @@ struct admin_change admin_change_own_address(const char *address, uint64_t map_v
 struct admin_change admin_change_forget_routers(uint32_t *instances, size_t count,
                                                 bool expects_none);
 
-/* PREVIOUS { */
-static inline enum torc_status admin_place(const struct cluster_map *map,
-                                           const Torc__Wire__Place *place, unsigned timeout_ms,
-                                           char ret_text[ADMIN_PLACE_TEXT_SIZE])
-{
-    struct admin_change change = admin_change_of(place);
-    change.timeout_ms = timeout_ms;
-    const struct admin_outcome outcome = admin_change_send(map, change);
-    memcpy(ret_text, outcome.text, ADMIN_PLACE_TEXT_SIZE);
-    return outcome.status;
-}
-/* } PREVIOUS */
-
 #endif /* TORC_ADMIN_CLIENT_CHANGES_H */

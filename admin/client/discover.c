@@ -151,7 +151,6 @@ static void ask_node(struct admin_caller *caller, size_t index, void *context)
         admin_report_free(found->report);
         found->report = NULL;
     }
-    found->reply = found->report == NULL ? NULL : found->report->previous; /* PREVIOUS */
 }
 
 /* ---- Clones ---- */

@@ -14,7 +14,6 @@ struct admin_found {
     char reached[CLUSTER_ADDRESS_SIZE];     /* The address that is asked. */
     bool is_named;                          /* Otherwise another node has listed its port. */
     const struct admin_node_report *report; /* NULL: it has not answered. */
-    Torc__Wire__StatusReply *reply;         /* PREVIOUS */
     const char *failure; /* Why not, in words that follow "the node at ADDRESS" (static memory). */
     enum admin_failure failure_kind;
     /* Only with a report: */

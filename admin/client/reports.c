@@ -183,9 +183,6 @@ static const struct admin_router_report *router_read(struct admin_report_memory 
                 SAME(proxied_nodes), .proxied_count = from->n_proxied_nodes,
                 .failure_count = from->n_failures, .config = config_read(memory, from->config),
                 .client_report = clients_read(memory, from->client_report),
-                /* PREVIOUS { */
-                SAME(old_logins),
-                /* } PREVIOUS */
                 .logins = logins_read(memory, from->old_logins), .message = from);
 }
 
@@ -308,7 +305,6 @@ struct admin_node_report *admin_report_decode(const struct base_allocator *alloc
         .order = order_read(memory, from->order));
     if (report->has_storage)
         memcpy(report->storage.bytes, from->storage.data, WIRE_ID_SIZE);
-    report->previous = (Torc__Wire__StatusReply *)from; /* PREVIOUS */
     LIST(report->replicas, replicas, replica_read(memory, each));
     LIST(report->silent_peers, silent_peers,
          ((struct admin_silence){each->node, each->silent_ms, each->unheard_ms}));

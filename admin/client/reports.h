@@ -12,7 +12,6 @@
 #include "lib/monitor/clients.h"
 #include "lib/monitor/pacing.h"
 #include "lib/wire/routers.h"
-#include "lib/wire/torc.pb-c.h" /* PREVIOUS */
 #include "ring/cluster/map.h"
 
 /* ---- Replicas ---- */
@@ -103,7 +102,6 @@ struct admin_router_report { /* RouterReport */
     const struct admin_config_report *config;
     const struct admin_client_report *client_report;
     const struct admin_old_logins *logins;
-    const Torc__Wire__OldLogins *old_logins; /* PREVIOUS */
 
     const struct Torc__Wire__RouterReport *message; /* Only for admin_router_failing. */
 };
@@ -228,7 +226,6 @@ struct admin_node_report { /* StatusReply */
     const struct admin_order_report *order;
 
     struct admin_report_memory *memory;
-    Torc__Wire__StatusReply *previous; /* PREVIOUS */
 };
 
 /* Returns NULL if the bytes are no StatusReply. */

@@ -79,15 +79,6 @@ static void nodes_ask(struct admin_status *status, size_t first, bool by_id)
     }
 }
 
-/* PREVIOUS { */
-static void replies_set(struct admin_status *status)
-{
-    for (size_t i = 0; i < status->count; i++)
-        status->nodes[i].reply =
-            status->nodes[i].report == NULL ? NULL : status->nodes[i].report->previous;
-}
-/* } PREVIOUS */
-
 void admin_status_gather(const struct admin_target *target, struct admin_status *ret_status)
 {
     memset(ret_status, 0, sizeof(*ret_status));
@@ -102,7 +93,6 @@ void admin_status_gather(const struct admin_target *target, struct admin_status 
     }
     ret_status->count = target->count;
     nodes_ask(ret_status, 0 /* first */, false /* by_id */);
-    replies_set(ret_status); /* PREVIOUS */
 }
 
 /* ---- Two clusters with one id ---- */
@@ -330,7 +320,6 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
             node->failure = ADMIN_FAILURE_OTHER;
         }
     }
-    replies_set(ret_status); /* PREVIOUS */
 }
 
 struct asking_more {

@@ -12,8 +12,6 @@
 #include "admin/cli/text.h"
 #include "admin/client/births.h"
 #include "admin/client/call.h"
-#include "admin/client/changes.h" /* PREVIOUS */
-#include "admin/client/leader.h"  /* PREVIOUS */
 #include "admin/client/target.h"
 #include "ring/cluster/map.h"
 
@@ -23,7 +21,6 @@ enum { ADMIN_STARTED_MS = 3000 };
 struct admin_status_node {
     const char *address;                    /* Borrowed from the target or map_addresses. */
     const struct admin_node_report *report; /* NULL: it did not answer. */
-    Torc__Wire__StatusReply *reply;         /* PREVIOUS */
     const char *reason;                     /* Why it did not answer (static memory). */
     enum admin_failure failure;             /* The kind of that reason. */
     uint32_t id;                            /* From the target or the map. 0: unknown. */
@@ -138,71 +135,5 @@ bool admin_status_has_unfinished_recovery(const struct admin_status *status);
 
 /* The highest group that any replica reports or the map has. */
 uint32_t admin_status_group_max(const struct admin_status *status);
-
-/* PREVIOUS { */
-struct admin_walk {
-    const struct admin_status_node *node;
-    const Torc__Wire__StatusReply *reply;
-    const Torc__Wire__ReplicaStatus *replica;
-    struct admin_visit visit;
-};
-static inline bool admin_status_next_replica(const struct admin_status *status,
-                                             struct admin_walk *at)
-{
-    if (!admin_status_visit_replica(status, &at->visit))
-        return false;
-    at->node = at->visit.node;
-    at->reply = at->visit.report->previous;
-    at->replica = at->reply->replicas[at->visit.replicas_seen - 1];
-    return true;
-}
-static inline const Torc__Wire__StatusReply *admin_status_reply(const struct admin_status *status,
-                                                                uint32_t id)
-{
-    const struct admin_node_report *report = admin_status_report(status, id);
-    return report == NULL ? NULL : report->previous;
-}
-static inline const Torc__Wire__ToolReport *admin_status_tool(const struct admin_status *status,
-                                                              Torc__Wire__ToolReport__Kind kind)
-{
-    const struct admin_tool_report *newest =
-        admin_status_tool_report(status, (enum admin_tool)kind);
-    for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
-        for (size_t i = 0; i < at.report->tool_count; i++) {
-            if (&at.report->tools[i] == newest)
-                return at.report->previous->tools[i];
-        }
-    }
-    return NULL;
-}
-struct admin_leader {
-    const Torc__Wire__ReplicaStatus *replica;
-    const Torc__Wire__StatusReply *reply;
-    uint32_t node;
-    const char *address;
-};
-static inline struct admin_leader admin_status_leader(const struct admin_status *status,
-                                                      uint32_t group)
-{
-    const struct admin_shard shard = admin_status_shard(status, group);
-    if (shard.leader == NULL)
-        return (struct admin_leader){NULL};
-    const Torc__Wire__StatusReply *reply = shard.leader_report->previous;
-    return (struct admin_leader){reply->replicas[shard.leader - shard.leader_report->replicas],
-                                 reply, shard.leader_node, shard.leader_address};
-}
-static inline struct admin_text admin_status_version(const Torc__Wire__StatusReply *reply)
-{
-    return admin_text("%s", reply->version);
-}
-static inline uint64_t admin_status_unheard_ms(const Torc__Wire__StatusReply *judge, uint32_t id)
-{
-    for (size_t i = 0; i < judge->n_silent_peers; i++) {
-        if (judge->silent_peers[i]->node == id && judge->silent_peers[i]->unheard_ms > 3000)
-            return judge->silent_peers[i]->unheard_ms - 1;
-    }
-    return 0;
-}
-/* } PREVIOUS */
 
 #endif /* TORC_ADMIN_CLIENT_STATUS_H */

@@ -36,9 +36,6 @@ static void take_status(struct admin_view *view)
     for (uint32_t at = 0; at < view->map.node_count; at++) {
         view->reports[at] = admin_status_up(&view->status, view->map.nodes[at].id);
         view->liveness[at] = admin_view_liveness(view->reports[at]);
-        /* PREVIOUS { */
-        view->replies[at] = view->reports[at] == NULL ? NULL : view->reports[at]->previous;
-        /* } PREVIOUS */
     }
 }
 

@@ -18,7 +18,6 @@ struct admin_view { /* It is large, and points into itself: keep it in static me
     /* In the order of the map's nodes. A report is NULL if the node takes no part in the cluster. */
     const struct admin_node_report *reports[CLUSTER_MAP_NODES_MAX];
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
-    const Torc__Wire__StatusReply *replies[CLUSTER_MAP_NODES_MAX]; /* PREVIOUS */
     /* A command sets this while clients wait for it. Each refresh then leaves out the nodes that have not answered the
      * last one, since each of those costs a second. It asks them only if some shard seems to have no leader. */
     bool is_hurried;
@@ -70,20 +69,5 @@ uint32_t admin_view_count_leaderless(const struct admin_view *view);
 /* Finds the shard that an argument names. Returns NULL after it has printed what is wrong. */
 const struct cluster_map_group *admin_view_named_group(const struct admin_view *view,
                                                        const char *text);
-
-/* PREVIOUS { */
-static inline const Torc__Wire__ReplicaStatus *
-admin_view_replica(const struct admin_view *view, const struct cluster_map_replica *replica)
-{
-    const struct admin_replica_report *report = admin_view_report_of(view, replica);
-    const struct admin_node_report *node = admin_view_node(view, replica->node);
-    return report == &admin_unreported ? NULL : node->previous->replicas[report - node->replicas];
-}
-static inline const struct cluster_map_replica *
-admin_view_leader(const struct admin_view *view, const struct cluster_map_group *group)
-{
-    return cluster_map_replica_on(group, admin_view_shard(view, group->id).leader_node);
-}
-/* } PREVIOUS */
 
 #endif /* TORC_ADMIN_CLIENT_VIEW_H */

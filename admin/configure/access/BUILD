@@ -1,22 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# Reads and changes the access record of a cluster.
-cc_library(
-    name = "record",
-    hdrs = ["record.h"],
-    visibility = [
-        "//admin:__subpackages__",
-        "//admin/devcluster:__pkg__",
-        "//tests:__subpackages__",
-    ],
-    deps = [
-        "//admin/cli",
-        "//admin/client",
-        "//lib/access",
-        "//ring/cluster:map",
-    ],
-)
-
 # The first keys and the password of a cluster.
 cc_library(
     name = "admission",
@@ -30,8 +13,8 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        ":record",
         "//admin/cli",
+        "//admin/client",
         "//lib/access",
         "//lib/base:text",
         "//lib/net:key",
@@ -56,7 +39,6 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        ":record",
         "//admin/cli",
         "//admin/client",
         "//lib/access",

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "lib/access/codec.h"
 #include "router/acl/user.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
@@ -11,17 +10,10 @@
 
 void admin_admission_init(struct admin_admission *plan, const struct access_record *record)
 {
-    *plan = (struct admin_admission){.change = TORC__WIRE__CHANGE_ACCESS__INIT,
-                                     .record = record,
+    *plan = (struct admin_admission){.record = record,
                                      .rules = base_builder_empty(base_allocator_system())};
     plan->edit =
         (struct admin_access_edit){record->version, plan->keys, .set_users = &plan->password_user};
-    /* PREVIOUS { */
-    plan->change.version = record->version;
-    plan->change.add_keys = plan->key_list;
-    plan->change.set_users = &plan->user_list;
-    plan->user_list = &plan->user;
-    /* } PREVIOUS */
 }
 
 void admin_admission_fini(struct admin_admission *plan)
@@ -42,11 +34,6 @@ const char *admin_admission_add_key(struct admin_admission *plan, const struct n
     ADMIN_STORE(added->name, "%s", access_role_name(role));
     for (unsigned i = 2; access_record_find_key_name(plan->record, added->name) != NULL; i++)
         ADMIN_STORE(added->name, "%s-%u", access_role_name(role), i);
-    /* PREVIOUS { */
-    plan->change.n_add_keys++;
-    plan->key_messages[at] = access_key_message(added);
-    plan->key_list[at] = &plan->key_messages[at];
-    /* } PREVIOUS */
     return added->name;
 }
 
@@ -76,8 +63,6 @@ int admin_admission_set_password(struct admin_admission *plan, const char *passw
                           plan->rules.data);
     plan->password_user = (struct access_user){name, base_builder_bytes(&plan->rules)};
     plan->edit.set_count = 1;
-    plan->user = access_user_message(&plan->password_user); /* PREVIOUS */
-    plan->change.n_set_users = 1;                           /* PREVIOUS */
     return 0;
 }
 

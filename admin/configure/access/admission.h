@@ -12,21 +12,14 @@
 #include "lib/access/record.h"
 #include "lib/base/builder.h"
 #include "lib/net/key.h"
-#include "lib/wire/torc.pb-c.h"
 
 enum { ADMIN_PASSWORD_SIZE = 256, ADMIN_ADMISSION_KEYS_MAX = 2 };
 
 struct admin_admission { /* It points into itself. */
     struct admin_access_edit edit;
     struct access_user password_user;
-    Torc__Wire__ChangeAccess change; /* PREVIOUS */
     const struct access_record *record;
     struct access_key keys[ADMIN_ADMISSION_KEYS_MAX];
-    /* PREVIOUS { */
-    Torc__Wire__AccessKey key_messages[ADMIN_ADMISSION_KEYS_MAX],
-        *key_list[ADMIN_ADMISSION_KEYS_MAX];
-    Torc__Wire__AccessUser user, *user_list;
-    /* } PREVIOUS */
     struct base_builder rules;
 };
 

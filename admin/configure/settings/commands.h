@@ -25,20 +25,5 @@ int admin_loading_refuse(const char *source, const char *undone);
 /* Has the placement group make the change, and waits until every shard has applied it. The view then has the new map.
  * Prints nothing. */
 struct admin_outcome admin_settings_send(struct admin_view *view, struct admin_change change);
-/* PREVIOUS { */
-static inline int admin_settings_change(struct admin_view *view, Torc__Wire__Place *place)
-{
-    place->id = 1;
-    return admin_outcome_check(admin_settings_send(view, admin_change_of(place)));
-}
-static inline bool admin_settings_try(struct admin_view *view, Torc__Wire__Place *place,
-                                      char ret_text[ADMIN_PLACE_TEXT_SIZE])
-{
-    place->id = 1;
-    const struct admin_outcome outcome = admin_settings_send(view, admin_change_of(place));
-    memcpy(ret_text, outcome.text, ADMIN_PLACE_TEXT_SIZE);
-    return outcome.status == TORC_OK;
-}
-/* } PREVIOUS */
 
 #endif /* TORC_ADMIN_CONFIGURE_SETTINGS_COMMANDS_H */

@@ -13,7 +13,6 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
-        "//admin/configure/access:record",
         "//lib/access",
         "//lib/base",
         "//lib/base:jansson",

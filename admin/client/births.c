@@ -14,7 +14,7 @@ struct admin_text admin_birth_text(uint64_t made_ms, uint64_t birth)
 struct admin_origin admin_origin_ask(struct admin_caller *caller, const char *address,
                                      unsigned timeout_ms, struct cluster_addresses *known)
 {
-    Torc__Wire__MapReply *reply;
+    const Torc__Wire__MapReply *reply;
     struct admin_origin origin = {
         .status = admin_caller_ask_map(caller, address, ADMIN_WITHOUT_MAP, timeout_ms, &reply)};
     if (origin.status != TORC_OK)
@@ -23,6 +23,5 @@ struct admin_origin admin_origin_ask(struct admin_caller *caller, const char *ad
         TORC_OK, {reply->made_ms, reply->first_entry_hash}, reply->version, reply->heard_node};
     if (known != NULL)
         cluster_addresses_merge(known, reply->addresses, reply->n_addresses, NULL /* any node */);
-    torc__wire__map_reply__free_unpacked(reply, NULL);
     return origin;
 }

@@ -177,7 +177,7 @@ const Torc__Wire__Result *admin_caller_result(const struct admin_caller *caller)
 
 enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *address,
                                       uint64_t known_version, unsigned timeout_ms,
-                                      Torc__Wire__MapReply **ret_reply)
+                                      const Torc__Wire__MapReply **ret_reply)
 {
     Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
     request.known_version = known_version;
@@ -185,12 +185,9 @@ enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *a
                                             .type = WIRE_TYPE_MAP_REQUEST,
                                             .body = &request.base,
                                             .timeout_ms = timeout_ms};
-    struct wire_envelope answer;
-    enum torc_status status = admin_caller_ask(caller, &question, &answer);
-    if (status != TORC_OK)
-        return status;
-    *ret_reply = torc__wire__map_reply__unpack(NULL, answer.body.size, answer.body.data);
-    return *ret_reply != NULL ? TORC_OK : TORC_MALFORMED;
+    const enum torc_status status = admin_caller_ask(caller, &question, NULL);
+    *ret_reply = status == TORC_OK ? admin_caller_body(caller) : NULL;
+    return status;
 }
 
 enum torc_status admin_caller_ask_status(struct admin_caller *caller, const char *address,

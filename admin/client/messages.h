@@ -43,12 +43,12 @@ const Torc__Wire__Result *admin_caller_result(const struct admin_caller *caller)
 /*
  * Asks the node at the address for its map, and for what the node knows beside it. The reply lacks
  * the map unless that is newer than `known_version`: 0 asks for any map, ADMIN_WITHOUT_MAP for none.
- * Returns as admin_caller_ask does. Free the reply with torc__wire__map_reply__free_unpacked.
+ * Returns as admin_caller_ask does. The reply is valid until the next question.
  */
 #define ADMIN_WITHOUT_MAP UINT64_MAX
 enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *address,
                                       uint64_t known_version, unsigned timeout_ms,
-                                      Torc__Wire__MapReply **ret_reply) TORC_MUST_CHECK;
+                                      const Torc__Wire__MapReply **ret_reply) TORC_MUST_CHECK;
 
 /* These ask as admin_caller_ask does, and decode the answer. After TORC_OK, free the reply with its
  * free_unpacked. `ret_answer` may be NULL. */

@@ -237,10 +237,10 @@ static const struct admin_balancer_report *balancer_read(struct admin_report_mem
     return balancer;
 }
 
-static const struct admin_order_report *order_read(struct admin_report_memory *memory,
+static const struct admin_order_status *order_read(struct admin_report_memory *memory,
                                                    const Torc__Wire__OrderStatus *from)
 {
-    return KEEP(admin_order_report, SAME(step), SAME(wait), SAME(text), SAME(number), SAME(subject),
+    return KEEP(admin_order_status, SAME(step), SAME(wait), SAME(text), SAME(number), SAME(subject),
                 SAME(left_percent), SAME(bytes_left), SAME(left_ms), SAME(waited_ms),
                 SAME(is_blocked));
 }

@@ -180,7 +180,7 @@ struct admin_balancer_report { /* BalancerStatus */
     const struct cluster_decision *recommendation; /* NULL: there is none. */
 };
 
-struct admin_order_report { /* OrderStatus */
+struct admin_order_status { /* OrderStatus */
     const char *step, *wait, *text;
     uint32_t number, subject, left_percent;
     uint64_t bytes_left, left_ms, waited_ms;
@@ -223,7 +223,7 @@ struct admin_node_report { /* StatusReply */
     const struct admin_router_table *routers;
     const struct admin_pacing *pacing;
     const struct admin_balancer_report *balancer;
-    const struct admin_order_report *order;
+    const struct admin_order_status *order;
 
     struct admin_report_memory *memory;
 };

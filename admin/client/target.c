@@ -153,7 +153,7 @@ bool admin_address_is_lost(const char *address)
 static struct found_map map_ask(struct admin_caller *caller, const char *address)
 {
     struct found_map found = {.address = address};
-    Torc__Wire__MapReply *reply;
+    const Torc__Wire__MapReply *reply;
     enum torc_status status =
         admin_caller_ask_map(caller, address, 0 /* known_version */, MAP_TIMEOUT_MS, &reply);
     if (status != TORC_OK) {
@@ -173,7 +173,6 @@ static struct found_map map_ask(struct admin_caller *caller, const char *address
                                 found.map->version);
         cluster_addresses_fini(&known);
     }
-    torc__wire__map_reply__free_unpacked(reply, NULL);
     return found;
 }
 

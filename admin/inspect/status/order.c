@@ -97,7 +97,7 @@ void admin_status_order_progress(const struct admin_status *status,
 {
     const struct admin_node_report *leader = admin_status_judge(status);
     const bool is_led = leader != NULL;
-    const struct admin_order_report *told = is_led ? leader->order : NULL;
+    const struct admin_order_status *told = is_led ? leader->order : NULL;
     if (told == NULL || told->number != order->number) {
         *ret_progress = (struct admin_order_progress){.is_blocked = !is_led};
         set_texts(ret_progress, cluster_step_name(order->step), "unknown",

@@ -10,7 +10,7 @@ static bool percent_of(const struct admin_status *status, uint32_t *ret_percent)
     const struct admin_node_report *leader = admin_status_judge(status);
     if (status->map == NULL || !cluster_order_is_under_way(&status->map->order) || leader == NULL)
         return false;
-    const struct admin_order_report *told = leader->order;
+    const struct admin_order_status *told = leader->order;
     if (told == NULL || told->number != status->map->order.number || told->left_percent == 0 ||
         told->left_percent > 100)
         return false;

@@ -7,7 +7,7 @@
 #include "tests/unit/admin/sent.h"
 #include "tests/unit/admin/three_nodes.h"
 
-static struct admin_order_report told = {.step = "", .wait = "", .text = ""};
+static struct admin_order_status told = {.step = "", .wait = "", .text = ""};
 
 static struct admin_health health;
 static char said[4096];

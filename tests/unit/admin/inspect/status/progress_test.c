@@ -15,7 +15,7 @@ Test(progress, the_bar_needs_a_running_order_and_a_leader_that_counts)
                                         .nodes = {3},
                                         .roles = {CLUSTER_ROLE_JOINS}};
 
-    struct admin_order_report told = {.step = "", .wait = "", .text = ""};
+    struct admin_order_status told = {.step = "", .wait = "", .text = ""};
     site_make(3, 1, 3);
     site.map.order = order;
     site.reports[0].order = &told;

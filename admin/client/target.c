@@ -295,3 +295,10 @@ int admin_target_map(struct admin_target *target, struct cluster_map **ret_map)
     *ret_map = newest;
     return 0;
 }
+
+int admin_target_open(const struct admin_target_options *options, struct admin_target *ret_target,
+                      struct cluster_map **ret_map)
+{
+    const int code = admin_target_find(options, ret_target);
+    return code != 0 ? code : admin_target_map(ret_target, ret_map);
+}

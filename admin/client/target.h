@@ -72,6 +72,9 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
  * (admin/client/level.h). Afterwards, the target has the cluster's id and every node of the map.
  */
 int admin_target_map(struct admin_target *target, struct cluster_map **ret_map);
+/* Calls admin_target_find, and then admin_target_map. */
+int admin_target_open(const struct admin_target_options *options, struct admin_target *ret_target,
+                      struct cluster_map **ret_map);
 
 /* Gets the map of the node at this address. Free it as above. Returns NULL if the node does not
  * answer or has no valid map. */

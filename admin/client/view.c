@@ -77,9 +77,7 @@ static int look(struct admin_view *view, const struct admin_target_options *wher
 {
     struct cluster_map *map;
     struct admin_wait wait = admin_name_wait_begin();
-    int code = admin_target_find(where, &view->target);
-    if (code == 0)
-        code = admin_target_map(&view->target, &map); /* Prints the error if no node has a map. */
+    int code = admin_target_open(where, &view->target, &map);
     if (code != 0)
         return code;
     admin_map_free(map);

@@ -31,9 +31,7 @@ static struct admin_target target;
 static int job_open(struct job *job)
 {
     access_record_init(&job->record, base_allocator_system());
-    int code = admin_target_find(&job->where, &target);
-    if (code == 0)
-        code = admin_target_map(&target, &job->map);
+    int code = admin_target_open(&job->where, &target, &job->map);
     if (code == 0)
         code = admin_access_read_or_fail(job->map, &job->record);
     return code;

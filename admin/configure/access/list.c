@@ -162,8 +162,7 @@ int admin_access_list_main(int argc, char **argv)
     struct admin_command_line line;
     struct cluster_map *map;
     int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
-    if (code >= 0 || (code = admin_target_find(&line.where, &target)) != 0 ||
-        (code = admin_target_map(&target, &map)) != 0)
+    if (code >= 0 || (code = admin_target_open(&line.where, &target, &map)) != 0)
         return code;
     access_record_init(&listing.record, base_allocator_system());
     code = list(map, line.json, &listing);

@@ -18,9 +18,7 @@ enum { STALE_PAUSE_MS = 20 };
 int admin_users_open(struct admin_users *users, const struct admin_target_options *where)
 {
     access_record_init(&users->record, base_allocator_system());
-    int code = admin_target_find(where, &users->target);
-    if (code == 0)
-        code = admin_target_map(&users->target, &users->map);
+    int code = admin_target_open(where, &users->target, &users->map);
     if (code == 0)
         code = admin_access_read_or_fail(users->map, &users->record);
     return code;

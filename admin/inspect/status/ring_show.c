@@ -202,9 +202,7 @@ int admin_ring_main(int argc, char **argv)
     if (code >= 0)
         return code;
     struct cluster_map *map;
-    code = admin_target_find(&where, &target);
-    if (code == 0)
-        code = admin_target_map(&target, &map);
+    code = admin_target_open(&where, &target, &map);
     if (code != 0)
         return code;
     ring_show(&target, map, json, (size_t)limit);

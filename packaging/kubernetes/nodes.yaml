@@ -47,6 +47,8 @@ metadata:
   name: torc-node
   labels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
 spec:
+  # Apply this file with --server-side --field-manager=manifests. After a plain `kubectl apply`, applying the Helm
+  # chart's StatefulSet would reset this number to 1.
   replicas: 3
   serviceName: torc-nodes
   # No node becomes ready without a majority, so the first pod must not hold up the others.
@@ -57,12 +59,6 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
     spec:
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -73,6 +69,14 @@ spec:
       automountServiceAccountToken: false
       # This covers preStop. Then a node hands its leaders over within 2 s, and writes its state to disk.
       terminationGracePeriodSeconds: 680
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+          - labelSelector:
+              matchLabels:
+                app.kubernetes.io/component: node
+                app.kubernetes.io/name: torc
+            topologyKey: kubernetes.io/hostname
       # The Service of the routers would set variables that begin with TORC_.
       enableServiceLinks: false
       # Process 1 would not get SIGTERM before it has set a handler.
@@ -151,8 +155,11 @@ spec:
           # The node takes half of the memory limit, and leaves the rest to the page cache.
           # A CPU limit would stall heartbeats.
           resources:
-            requests: {cpu: "1", memory: 4Gi}
-            limits: {memory: 4Gi}
+            limits:
+              memory: 4Gi
+            requests:
+              cpu: "1"
+              memory: 4Gi
           volumeMounts:
             - {name: data, mountPath: /var/lib/torc}
             - {name: settings, mountPath: /etc/torc, readOnly: true}

@@ -119,8 +119,11 @@ spec:
             preStop:
               exec: {command: [sleep, "5"]}
           resources:
-            requests: {cpu: "1", memory: 2Gi}
-            limits: {memory: 2Gi}
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 2Gi
           volumeMounts:
             - {name: settings, mountPath: /etc/torc, readOnly: true}
             - {name: secrets, mountPath: /secrets, readOnly: true}

@@ -1,11 +1,30 @@
 # docs/run/kubernetes.md is the guide to this chart.
 
 # Required: an image that was built from packaging/Containerfile, such as registry.example.org/torc:0.24.0.
-image: ""
+# Or its parts: {registry, repository, tag, digest, pullPolicy}. The tag is the chart's version by default.
+image:
 # Empty: Kubernetes chooses by the image's tag.
 imagePullPolicy: ""
 # Such as [{name: my-registry}].
 imagePullSecrets: []
+
+# The names of all objects begin with RELEASE-torc. The first of these replaces `torc`, and the second all of that.
+# Choose them before the install: other names make another, empty cluster.
+nameOverride: ""
+fullnameOverride: ""
+
+# For the chart's objects and pods. The controller makes the Secrets, which get neither.
+commonLabels: {}
+commonAnnotations: {}
+
+# For all pods. `nodes`, `routers` and `tools` take these six too. Their maps of texts add to these, and their other
+# values replace these.
+podLabels: {}
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
 
 # Nodes store the data.
 nodes:
@@ -15,6 +34,8 @@ nodes:
   cpu: "1"
   # The pod's request and limit, at least 512Mi. The node takes half, and leaves the rest to the page cache.
   memory: 4Gi
+  # Kubernetes's own form, which goes before `cpu` and `memory`.
+  resources: {}
   # The size and the class of each node's volume. Kubernetes lets nobody change these two after the install.
   storage: 50Gi
   # Empty: the default class.
@@ -30,6 +51,7 @@ routers:
   cpu: "1"
   # The pod's request and limit, at least 512Mi. The router takes half.
   memory: 2Gi
+  resources: {}
   nodeSelector: {}
   tolerations: []
 
@@ -45,6 +67,10 @@ service:
   # Empty, or PreferDualStack for an address of each family.
   ipFamilyPolicy: ""
   annotations: {}
+  # As in the Service's spec.
+  loadBalancerSourceRanges: []
+  loadBalancerClass: ""
+  externalTrafficPolicy: ""
 
 tls:
   # Further names and IP addresses for the routers' certificate. It has the names of the Service in any case.

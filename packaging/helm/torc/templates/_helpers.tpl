@@ -1,6 +1,7 @@
 {{/* The names of all objects begin with this one. The release `torc` has the names of the plain manifests. */}}
 {{- define "torc.name" -}}
-{{ .Release.Name }}{{ if not (contains "torc" .Release.Name) }}-torc{{ end }}
+{{- $chart := .Values.nameOverride | default "torc" -}}
+{{ .Values.fullnameOverride | default (contains $chart .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $chart)) }}
 {{- end }}
 
 {{/*
@@ -19,7 +20,34 @@ these must stay as they are. The name tells the releases of one namespace apart.
 {app.kubernetes.io/name: {{ include "torc.name" (first .) }}, app.kubernetes.io/component: {{ last . }}}
 {{- end }}
 
-{{/* The metadata of an object: (list $ "SUFFIX-OF-NAME" "COMPONENT"). */}}
+{{/*
+Joins maps of labels or annotations, of which the earlier ones win: (list MAP...). Kubernetes takes only texts, but
+`--set a=true` gives none, and a file gives each number as a float. Empty if the maps are.
+*/}}
+{{- define "torc.texts" -}}
+{{- $texts := dict }}
+{{- range reverse . }}
+  {{- range $name, $value := . }}
+    {{- if not (kindIs "invalid" $value) }}
+      {{- $_ := set $texts $name (kindIs "string" $value | ternary $value (toJson $value)) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- with $texts }}{{ toJson . }}{{ end }}
+{{- end }}
+
+{{/* The lines for the labels and annotations of an object: (list $ "COMPONENT" (list LABELS...) (list ANNOTATIONS...)). */}}
+{{- define "torc.marks" -}}
+{{- $ := first . -}}
+{{- $own := include "torc.labels" (list $ (index . 1)) -}}
+{{- $more := include "torc.texts" (append (index . 2) $.Values.commonLabels) -}}
+labels: {{ if $more }}{{ merge (fromYaml $own) (fromJson $more) | toJson }}{{ else }}{{ $own }}{{ end }}
+{{- with include "torc.texts" (append (index . 3) $.Values.commonAnnotations) }}
+annotations: {{ . }}
+{{- end }}
+{{- end }}
+
+{{/* The metadata of an object: (list $ "SUFFIX-OF-NAME" "COMPONENT" ANNOTATIONS...). */}}
 {{- define "torc.metadata" -}}
 {{- $ := first . -}}
 metadata:
@@ -27,20 +55,47 @@ metadata:
   {{- if not (include "torc.isPlain" $) }}
   namespace: {{ $.Release.Namespace | quote }}
   {{- end }}
-  labels: {{ include "torc.labels" (list $ (last .)) }}
+  {{- include "torc.marks" (list $ (index . 2) list (slice . 3)) | nindent 2 }}
+{{- end }}
+
+{{/* The metadata of a pod: (list $ .Values.nodes "COMPONENT" ANNOTATIONS...). */}}
+{{- define "torc.podMetadata" -}}
+{{- $ := first . -}}
+{{- $part := index . 1 -}}
+{{- $annotations := concat (slice . 3) (list $part.podAnnotations $.Values.podAnnotations) -}}
+metadata:
+  {{- include "torc.marks" (list $ (index . 2) (list $part.podLabels $.Values.podLabels) $annotations) | nindent 2 }}
 {{- end }}
 
 {{/* The lines that the spec of every pod has: (list $ .Values.nodes USER-ID). */}}
 {{- define "torc.pod" -}}
 {{- $ := first . -}}
+{{- $part := index . 1 -}}
 {{- with $.Values.imagePullSecrets -}}
-imagePullSecrets: {{ toJson . }}
+imagePullSecrets:
+{{- range . }}
+  - {{ kindIs "string" . | ternary (dict "name" .) . | toJson }}
+{{- end }}
 {{ end -}}
-{{- with (index . 1).nodeSelector -}}
-nodeSelector: {{ toJson . }}
+{{- with include "torc.texts" (list $part.nodeSelector $.Values.nodeSelector) -}}
+nodeSelector: {{ . }}
 {{ end -}}
-{{- with (index . 1).tolerations -}}
-tolerations: {{ toJson . }}
+{{- range $name := list "tolerations" "priorityClassName" -}}
+{{- with get $part $name | default (get $.Values $name) -}}
+{{ $name }}: {{ toJson . }}
+{{ end -}}
+{{- end -}}
+{{- $affinity := $part.affinity | default $.Values.affinity | default dict | deepCopy -}}
+{{- if $part.onePerMachine -}}
+  {{- $rule := "requiredDuringSchedulingIgnoredDuringExecution" -}}
+  {{- $labels := include "torc.labels" (list $ "node") | fromYaml -}}
+  {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $labels) -}}
+  {{- $apart := $affinity.podAntiAffinity | default dict -}}
+  {{- $_ := set $apart $rule (append (get $apart $rule | default list) $term) | set $affinity "podAntiAffinity" -}}
+{{- end -}}
+{{- with $affinity -}}
+affinity:
+  {{- toYaml . | nindent 2 }}
 {{ end -}}
 # The Service of the routers would set variables that begin with TORC_.
 enableServiceLinks: false
@@ -55,10 +110,38 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
+{{/* The image, from either form of its value. */}}
+{{- define "torc.image" -}}
+{{- $image := .Values.image | default "" }}
+{{- if kindIs "string" $image }}
+  {{- $image }}
+{{- else if $image.repository }}
+  {{- $tag := $image.tag | default (empty $image.digest | ternary .Chart.AppVersion "") }}
+  {{- with $image.registry }}{{ . }}/{{ end }}{{ $image.repository }}
+  {{- with $tag }}:{{ kindIs "string" . | ternary . (toJson .) }}{{ end }}{{ with $image.digest }}@{{ . }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* The resources of a node or router, as JSON: .Values.nodes. Its `resources` go before its `cpu` and `memory`. */}}
+{{- define "torc.resources" -}}
+{{- $given := merge (.resources | default dict | deepCopy) (dict "requests" dict "limits" dict) }}
+{{- $cpu := coalesce $given.requests.cpu $given.limits.cpu .cpu | default 0 | toString }}
+{{- $memory := coalesce $given.limits.memory $given.requests.memory .memory }}
+{{- merge $given (dict "requests" (dict "cpu" $cpu "memory" $memory) "limits" (dict "memory" $memory)) | toJson }}
+{{- end }}
+
+{{/* The bytes of a size in Kubernetes's notation. 0: it is none. */}}
+{{- define "torc.bytes" -}}
+{{- $text := kindIs "string" . | ternary . (toJson .) }}
+{{- $factors := dict "" 1 "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $number := regexFind "^[0-9]+(\\.[0-9]+)?" $text }}
+{{- mulf ($number | default 0) (get $factors (trimPrefix $number $text) | default 0) | int64 }}
+{{- end }}
+
 {{/* The lines that every container has. */}}
 {{- define "torc.container" -}}
-image: {{ .Values.image }}
-{{- with .Values.imagePullPolicy }}
+image: {{ include "torc.image" . }}
+{{- with (kindIs "map" .Values.image | ternary .Values.image dict).pullPolicy | default .Values.imagePullPolicy }}
 imagePullPolicy: {{ . }}
 {{- end }}
 securityContext:

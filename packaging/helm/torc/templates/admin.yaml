@@ -10,8 +10,7 @@ spec:
   selector:
     matchLabels: {{ $labels }}
   template:
-    metadata:
-      labels: {{ $labels }}
+    {{- include "torc.podMetadata" (list . .Values.tools "admin") | nindent 4 }}
     spec:
       automountServiceAccountToken: false
       {{- include "torc.pod" (list . .Values.tools 737) | nindent 6 }}

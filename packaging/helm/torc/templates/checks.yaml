@@ -1,11 +1,12 @@
 {{- /* Refuses wrong values before anything is installed. This file makes no object. */ -}}
 {{- $name := include "torc.name" . }}
 
-{{- if not .Values.image }}
+{{- $image := include "torc.image" . }}
+{{- if not $image }}
   {{- fail "image is missing. Build one from packaging/Containerfile, push it, and name it: --set image=registry.example.org/torc:1" }}
 {{- end }}
-{{- if not (regexMatch "^[A-Za-z0-9][A-Za-z0-9._/:@-]*[A-Za-z0-9]$" .Values.image) }}
-  {{- fail (printf "image is %q; it must be such as registry.example.org/torc:1" .Values.image) }}
+{{- if not (regexMatch "^[A-Za-z0-9][A-Za-z0-9._/:@-]*[A-Za-z0-9]$" $image) }}
+  {{- fail (printf "image is %q; it must be such as registry.example.org/torc:1" $image) }}
 {{- end }}
 
 {{- /* A router's id is the name of its pod, which has 24 characters more. */}}
@@ -14,21 +15,19 @@
 {{- end }}
 
 {{- range $part := list "nodes" "routers" }}
-  {{- $values := get $.Values $part }}
-  {{- $memory := toString $values.memory }}
-  {{- $factor := get (dict "Mi" 1 "Gi" 1024) (regexFind "[MG]i$" $memory) | default 0 }}
-  {{- if or (not (regexMatch "^[0-9]+(\\.[0-9]+)?[MG]i$" $memory)) (lt (mulf (regexFind "^[0-9.]+" $memory) $factor) 512.0) }}
-    {{- fail (printf "%s.memory is %s; it must be at least 512Mi, with the unit Mi or Gi, such as 4Gi" $part $memory) }}
+  {{- $resources := include "torc.resources" (get $.Values $part) | fromJson }}
+  {{- if lt (include "torc.bytes" $resources.limits.memory | int64) 536870912 }}
+    {{- fail (printf "%s.memory is %v; it must be at least 512Mi, with a unit such as Mi or Gi" $part $resources.limits.memory) }}
   {{- end }}
-  {{- if not (regexMatch "^([0-9]+m|[0-9]+(\\.[0-9]+)?)$" (toString $values.cpu)) }}
-    {{- fail (printf "%s.cpu is %v; it must be a number of CPUs, such as 2 or 500m" $part $values.cpu) }}
+  {{- if not (regexMatch "^([0-9]+m|[0-9]*\\.?[0-9]+)$" (toString $resources.requests.cpu)) }}
+    {{- fail (printf "%s.cpu is %v; it must be a number of CPUs, such as 2 or 500m" $part $resources.requests.cpu) }}
   {{- end }}
 {{- end }}
 
 {{- range $part := list "nodes" "history" }}
-  {{- $storage := toString (get $.Values $part).storage }}
-  {{- if not (regexMatch "^[1-9][0-9]*[GT]i?$" $storage) }}
-    {{- fail (printf "%s.storage is %s; it must be a whole number with the unit Gi or Ti, such as 50Gi" $part $storage) }}
+  {{- $storage := (get $.Values $part).storage }}
+  {{- if lt (include "torc.bytes" $storage | int64) 1000000000 }}
+    {{- fail (printf "%s.storage is %v; it must be at least 1G, with a unit such as Gi or Ti" $part $storage) }}
   {{- end }}
 {{- end }}
 
@@ -70,12 +69,8 @@
   {{- $class := $claim.storageClassName | default "" }}
   {{- $wanted := $.Values.nodes }}
   {{- /* Kubernetes stores 1024Gi as 1Ti, and 1000G as 1T. */}}
-  {{- $factors := dict "G" 1e9 "T" 1e12 "Gi" 1073741824 "Ti" 1099511627776 }}
-  {{- $sizes := list }}
-  {{- range list $claim.resources.requests.storage $wanted.storage }}
-    {{- $sizes = append $sizes (mulf (regexFind "^[0-9]+" .) (get $factors (regexFind "[A-Za-z]+$" .) | default 0)) }}
-  {{- end }}
-  {{- if or (ne (first $sizes) (last $sizes)) (ne $class $wanted.storageClass) }}
+  {{- $isSame := eq (include "torc.bytes" $claim.resources.requests.storage) (include "torc.bytes" $wanted.storage) }}
+  {{- if or (not $isSame) (ne $class ($wanted.storageClass | default "")) }}
     {{- fail (printf "the nodes have nodes.storage=%s and nodes.storageClass=%q, and Kubernetes lets nobody change these in a StatefulSet. Keep both values, or see \"Larger volumes\" in docs/run/kubernetes.md" $claim.resources.requests.storage $class) }}
   {{- end }}
 {{- end }}

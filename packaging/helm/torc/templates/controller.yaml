@@ -48,8 +48,7 @@ spec:
   selector:
     matchLabels: {{ $labels }}
   template:
-    metadata:
-      labels: {{ $labels }}
+    {{- include "torc.podMetadata" (list . .Values.tools "controller") | nindent 4 }}
     spec:
       serviceAccountName: {{ $name }}-controller
       {{- include "torc.pod" (list . .Values.tools 737) | nindent 6 }}
@@ -61,7 +60,7 @@ spec:
             - {{ $name }}
             - --count={{ .Values.nodes.count }}
             - --hosts={{ $name }}-node-#.{{ $name }}-nodes.{{ .Release.Namespace }}.svc
-            - {{ printf "--names=%s" (concat $names .Values.tls.names | join ",") | quote }}
+            - {{ printf "--names=%s" (concat $names (.Values.tls.names | default list) | join ",") | quote }}
             - --work-dir=/state
           # The pod is ready once the cluster has the wanted size, so `helm --wait` waits for that.
           readinessProbe:

@@ -41,6 +41,8 @@ kind: StatefulSet
 {{ include "torc.metadata" (list . "-node" "node") }}
 spec:
   {{- if include "torc.isPlain" . }}
+  # Apply this file with --server-side --field-manager=manifests. After a plain `kubectl apply`, applying the Helm
+  # chart's StatefulSet would reset this number to 1.
   replicas: {{ .Values.nodes.count }}
   {{- else }}
   # Only the controller sets `replicas`. So no upgrade, rollback or apply can stop a pod whose node still has data.
@@ -51,17 +53,8 @@ spec:
   selector:
     matchLabels: {{ $labels }}
   template:
-    metadata:
-      labels: {{ $labels }}
+    {{- include "torc.podMetadata" (list . .Values.nodes "node") | nindent 4 }}
     spec:
-      {{- if .Values.nodes.onePerMachine }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{ $labels }}
-      {{- end }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -136,8 +129,7 @@ spec:
           # The node takes half of the memory limit, and leaves the rest to the page cache.
           # A CPU limit would stall heartbeats.
           resources:
-            requests: {cpu: {{ quote .Values.nodes.cpu }}, memory: {{ .Values.nodes.memory }}}
-            limits: {memory: {{ .Values.nodes.memory }}}
+            {{- include "torc.resources" .Values.nodes | fromJson | toYaml | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/torc}
             - {name: settings, mountPath: /etc/torc, readOnly: true}

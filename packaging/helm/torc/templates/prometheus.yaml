@@ -1,5 +1,5 @@
 {{- $name := include "torc.name" . }}
-{{- $labels := merge (dict "app.kubernetes.io/name" $name) .Values.prometheus.labels }}
+{{- $labels := include "torc.texts" (list (dict "app.kubernetes.io/name" $name) .Values.prometheus.labels .Values.commonLabels) }}
 {{- if .Values.prometheus.podMonitor }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -7,7 +7,7 @@ kind: PodMonitor
 metadata:
   name: {{ $name }}
   namespace: {{ quote .Release.Namespace }}
-  labels: {{ toJson $labels }}
+  labels: {{ $labels }}
 spec:
   selector:
     matchLabels: {app.kubernetes.io/name: {{ $name }}}
@@ -29,7 +29,7 @@ kind: PrometheusRule
 metadata:
   name: {{ $name }}
   namespace: {{ quote .Release.Namespace }}
-  labels: {{ toJson $labels }}
+  labels: {{ $labels }}
 spec:
   {{- .Files.Get "files/alerts.yml" | fromYaml | toYaml | nindent 2 }}
 {{- end }}

@@ -1,21 +1,32 @@
 {{- $name := include "torc.name" . }}
 {{- $labels := include "torc.labels" (list . "recorder") }}
 {{- $history := .Values.history }}
-{{- if $history.enabled }}
-{{- if not $history.archive }}
+{{- $class := $history.storageClass | default "" }}
+{{- $size := $history.storage }}
+{{- $hasClaim := and $history.enabled (not $history.archive) }}
+{{- /*
+Helm 3 cannot roll back to an object that exists but is missing from the present release. So an unused claim stays in
+the release, as it is. Its annotation tells a class that was chosen from one that Kubernetes has filled in.
+*/}}
+{{- with and (not $hasClaim) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-history" $name)) }}
+  {{- $hasClaim = and (hasKey .metadata.annotations "torc/storage-class") (eq .status.phase "Bound") (not .metadata.deletionTimestamp) }}
+  {{- $class = get .metadata.annotations "torc/storage-class" }}
+  {{- $size = .spec.resources.requests.storage }}
+{{- end }}
+{{- if $hasClaim }}
 apiVersion: v1
 kind: PersistentVolumeClaim
-{{ include "torc.metadata" (list . "-history" "recorder") }}
-  annotations: {helm.sh/resource-policy: keep}
+{{ include "torc.metadata" (list . "-history" "recorder" (dict "helm.sh/resource-policy" "keep" "torc/storage-class" $class)) }}
 spec:
   accessModes: [ReadWriteOnce]
-  {{- with $history.storageClass }}
+  {{- with $class }}
   storageClassName: {{ quote . }}
   {{- end }}
   resources:
-    requests: {storage: {{ $history.storage }}}
+    requests: {storage: {{ $size }}}
 ---
 {{- end }}
+{{- if $history.enabled }}
 # The recorder of the history. Only its pod reaches the archive, so restores run here too, and it has the admin key.
 apiVersion: apps/v1
 kind: Deployment
@@ -26,8 +37,7 @@ spec:
   selector:
     matchLabels: {{ $labels }}
   template:
-    metadata:
-      labels: {{ $labels }}
+    {{- include "torc.podMetadata" (list . .Values.tools "recorder") | nindent 4 }}
     spec:
       {{- with $history.serviceAccount }}
       serviceAccountName: {{ quote . }}
@@ -38,7 +48,7 @@ spec:
         - name: recorder
           {{- include "torc.container" . | nindent 10 }}
           command: [sh, -ec, 'install -m 600 /secrets/* /profile; exec torc-admin history record "$@" --yes', sh]
-          args: {{ concat (list (include "torc.archive" .) "--every" $history.every "--keep" $history.keep) $history.options | toJson }}
+          args: {{ concat (list (include "torc.archive" .) "--every" $history.every "--keep" $history.keep) ($history.options | default list | toStrings) | toJson }}
           env:
             - {name: TORC_PROFILE, value: /profile}
           {{- with $history.secret }}

@@ -1,5 +1,24 @@
 {{- $name := include "torc.name" . }}
-{{- $all := contains "DualStack" .Values.service.ipFamilyPolicy | ternary "[::]" "0.0.0.0" }}
+{{- define "torc.routerSettings" -}}
+{{- $all := contains "DualStack" (toString .Values.service.ipFamilyPolicy) | ternary "[::]" "0.0.0.0" -}}
+cluster_file: /etc/torc/cluster.yaml
+key_file: /keys/router.key
+resp.listen: ""
+resp.tls_listen: '{{ $all }}:7379'
+# For cluster and Sentinel clients. They begin at the Service, and are then sent to the pods' IP addresses.
+resp.cluster_listen: '{{ $all }}:7380'
+# Plain clients cannot follow MOVED, and belong on port 7379. Only the previous release, 0.23, needs this line.
+resp.moved: always
+# The router reads these two from the Secret itself, so that it notices a new certificate.
+tls-cert-file: /secrets/tls.crt
+tls-key-file: /secrets/tls.key
+tls-auth-clients: no
+http.listen: 0.0.0.0:9379
+http.remote: true
+{{- end }}
+{{- $settings := include "torc.routerSettings" . }}
+{{- /* A router reads its settings only at its start, and Kubernetes restarts a pod only if its template changes. */}}
+{{- $checksum := empty (include "torc.isPlain" .) | ternary (dict "checksum/settings" (sha256sum $settings)) dict }}
 {{- $labels := include "torc.labels" (list . "router") -}}
 # The routers. nodes.yaml explains the lines that both files have.
 apiVersion: v1
@@ -7,33 +26,19 @@ kind: ConfigMap
 {{ include "torc.metadata" (list . "-router" "router") }}
 data:
   router.yaml: |
-    cluster_file: /etc/torc/cluster.yaml
-    key_file: /keys/router.key
-    resp.listen: ""
-    resp.tls_listen: '{{ $all }}:7379'
-    # For cluster and Sentinel clients. They begin at the Service, and are then sent to the pods' IP addresses.
-    resp.cluster_listen: '{{ $all }}:7380'
-    # Plain clients cannot follow MOVED, and belong on port 7379. Only the previous release, 0.23, needs this line.
-    resp.moved: always
-    # The router reads these two from the Secret itself, so that it notices a new certificate.
-    tls-cert-file: /secrets/tls.crt
-    tls-key-file: /secrets/tls.key
-    tls-auth-clients: no
-    http.listen: 0.0.0.0:9379
-    http.remote: true
+    {{- $settings | nindent 4 }}
 ---
 apiVersion: v1
 kind: Service
-{{ include "torc.metadata" (list . "" "router") }}
-  {{- with .Values.service.annotations }}
-  annotations: {{ toJson . }}
-  {{- end }}
+{{ include "torc.metadata" (list . "" "router" .Values.service.annotations) }}
 spec:
   {{- if ne .Values.service.type "ClusterIP" }}
   type: {{ .Values.service.type }}
   {{- end }}
-  {{- with .Values.service.ipFamilyPolicy }}
-  ipFamilyPolicy: {{ . }}
+  {{- range $field, $value := omit .Values.service "type" "annotations" }}
+  {{- with $value }}
+  {{ $field }}: {{ toJson . }}
+  {{- end }}
   {{- end }}
   selector: {{ $labels }}
   ports:
@@ -59,8 +64,7 @@ spec:
   selector:
     matchLabels: {{ $labels }}
   template:
-    metadata:
-      labels: {{ $labels }}
+    {{- include "torc.podMetadata" (list . .Values.routers "router" $checksum) | nindent 4 }}
     spec:
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
@@ -108,8 +112,7 @@ spec:
             preStop:
               exec: {command: [sleep, "5"]}
           resources:
-            requests: {cpu: {{ quote .Values.routers.cpu }}, memory: {{ .Values.routers.memory }}}
-            limits: {memory: {{ .Values.routers.memory }}}
+            {{- include "torc.resources" .Values.routers | fromJson | toYaml | nindent 12 }}
           volumeMounts:
             - {name: settings, mountPath: /etc/torc, readOnly: true}
             - {name: secrets, mountPath: /secrets, readOnly: true}

@@ -7,6 +7,17 @@ torc_python_test(
     data = ["//packaging:files"],
 )
 
+# Applies the manifests and the chart to a real API server, and rolls back.
+torc_python_test(
+    name = "applying_test",
+    script = "applying.py",
+    data = [
+        "//docs:packaged",
+        "//packaging:files",
+    ],
+    tags = ["long"],
+)
+
 # `torc-admin kubernetes` with real nodes, against a mock of the API server.
 torc_python_test(
     name = "controller_test",

@@ -5,6 +5,7 @@ import functools
 import os
 import re
 import runpy
+import shutil
 import signal
 import subprocess
 import sys
@@ -120,6 +121,77 @@ class Families(unittest.TestCase):
         self.assertEqual(self.hosts(render("service.ipFamilyPolicy=PreferDualStack"), "router", "10.1.0.7"),
                          {"resp.tls_listen": "[::]", "resp.cluster_listen": "[::]", "http.listen": "0.0.0.0"})
 
+    def test_other_settings_restart_the_routers(self):
+        before, after = render(), render("service.ipFamilyPolicy=PreferDualStack")
+        self.assertEqual({name for name in before if before[name] != after[name]},
+                         {"ConfigMap/torc-router", "Service/torc", "Deployment/torc-router"})
+
+
+class UsualValues(unittest.TestCase):
+    def of_file(self, text):
+        with tempfile.NamedTemporaryFile("w", dir=os.environ.get("TEST_TMPDIR")) as file:
+            print(text, file=file, flush=True)
+            done = subprocess.run([HELM, "template", "torc", CHART, "-f", file.name], capture_output=True, text=True)
+        self.assertTrue(done.returncode == 0 and "warning" not in done.stderr, done.stderr)
+        return by_name(done.stdout)
+
+    def test_the_chart_is_a_dependency_with_a_condition(self):
+        with tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")) as shop:
+            shutil.copytree(CHART, f"{shop}/charts/torc")
+            Path(shop, "Chart.yaml").write_text("{apiVersion: v2, name: shop, version: 1.0.0, dependencies: "
+                                                "[{name: torc, version: '>0.0.0', condition: torc.enabled}]}")
+            Path(shop, "values.yaml").write_text("torc: {enabled: true, image: {repository: own}, tls: {names: null}}")
+            objects = by_name(subprocess.check_output([HELM, "template", "shop", shop]))
+        self.assertIn("StatefulSet/shop-torc-node", objects)
+
+    def test_the_image_may_come_in_parts(self):
+        version = yaml.safe_load(Path(CHART, "Chart.yaml").read_text())["appVersion"]
+        for parts, image in {"": f"torc:{version}", "registry: r.org, tag: 20270108": "r.org/torc:20270108",
+                             "digest: 'sha256:0a'": "torc@sha256:0a"}.items():
+            objects = self.of_file(f"image: {{repository: torc, pullPolicy: Always, {parts}}}")
+            container = container_of(objects["StatefulSet/torc-node"])
+            self.assertEqual((container["image"], container["imagePullPolicy"]), (image, "Always"))
+
+    def test_they_reach_the_objects_and_leave_the_selectors_alone(self):
+        objects = self.of_file("""
+            image: torc
+            imagePullSecrets: [login]
+            fullnameOverride: kv
+            commonLabels: {team: shop, app.kubernetes.io/name: other}
+            podAnnotations: {scrape: true, port: 10000000}
+            priorityClassName: high
+            nodeSelector: {pool: 1}
+            tolerations: [{operator: Exists}]
+            nodes:
+              storage: 1.5Ti
+              storageClass:
+              resources: {limits: {memory: 2G}}
+              podLabels: {tier: data}
+              affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: rack}]}}
+            routers: {cpu: 0.5, nodeSelector: , priorityClassName: low}
+            service: {annotations: {internal: true}, ipFamilyPolicy: , loadBalancerSourceRanges: [10.0.0.0/8]}
+            history: {enabled: true, options: }
+            tls: {names: }""")
+        for item in objects.values():
+            self.assertRegex(item["metadata"]["name"], "^kv")
+            self.assertEqual(item["metadata"]["labels"]["team"], "shop")
+            if "template" in item.get("spec", {}):
+                marks, pod = item["spec"]["template"]["metadata"], pod_of(item)
+                selector = item["spec"]["selector"]["matchLabels"]
+                self.assertTrue(len(selector) == 2 and selector.items() < marks["labels"].items())
+                self.assertLessEqual({"scrape": "true", "port": "10000000"}.items(), marks["annotations"].items())
+                self.assertEqual((pod["imagePullSecrets"], pod["nodeSelector"], pod["tolerations"]),
+                                 ([{"name": "login"}], {"pool": "1"}, [{"operator": "Exists"}]))
+        nodes, routers = objects["StatefulSet/kv-node"], objects["Deployment/kv-router"]
+        self.assertEqual(nodes["spec"]["template"]["metadata"]["labels"]["tier"], "data")
+        self.assertEqual(container_of(nodes)["resources"],
+                         {"requests": {"cpu": "1", "memory": "2G"}, "limits": {"memory": "2G"}})
+        [terms] = pod_of(nodes)["affinity"]["podAntiAffinity"].values()
+        self.assertEqual([term["topologyKey"] for term in terms], ["rack", "kubernetes.io/hostname"])
+        self.assertEqual([pod_of(one)["priorityClassName"] for one in (nodes, routers)], ["high", "low"])
+        self.assertEqual(objects["Service/kv"]["metadata"]["annotations"], {"internal": "true"})
+        self.assertEqual(objects["Service/kv"]["spec"]["loadBalancerSourceRanges"], ["10.0.0.0/8"])
+
 
 class Chart(unittest.TestCase):
     def test_it_has_the_version_of_the_programs(self):
@@ -139,7 +211,8 @@ class Chart(unittest.TestCase):
         self.assertFalse([name for name in objects if name.startswith("Secret/")])
         self.assertEqual({name: item["metadata"]["annotations"] for name, item in objects.items()
                           if "annotations" in item["metadata"]},
-                         {"PersistentVolumeClaim/torc-history": {"helm.sh/resource-policy": "keep"}})
+                         {"PersistentVolumeClaim/torc-history": {"helm.sh/resource-policy": "keep",
+                                                                 "torc/storage-class": ""}})
         self.assertNotIn("persistentVolumeClaimRetentionPolicy", objects["StatefulSet/torc-node"]["spec"])
 
     def test_the_controller_knows_the_nodes_by_the_names_that_they_advertise(self):

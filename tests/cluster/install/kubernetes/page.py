@@ -32,6 +32,7 @@ UNINSTALL, DELETE = under("Uninstalling")
 COPY_MANIFESTS, PROFILE, APPLY, *INIT = under("A first cluster from the manifests")
 MORE_PODS, GIVE_SHARE = under("More nodes from the manifests")
 RENEW = under("A new certificate for the manifests")
+under("From the manifests to the chart")  # ../chart/applying.py types it.
 untyped = set(steps_under(PAGE, PAGE.read_text().splitlines()[0].removeprefix("# "))) - known
 assert not untyped, f"no step types these commands of the page: {untyped}"
 

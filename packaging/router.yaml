@@ -19,5 +19,5 @@ tls-auth-clients: no
 
 # /metrics, /healthz and /readyz.
 #http.listen: 127.0.0.1:9379
-# Beside /tmp, the unit may write only to /var/log/torc-router.
+# Beside /tmp, the unit may write only to /var/log/torc-router and /var/lib/torc-router.
 #audit.file: /var/log/torc-router/audit-1.log

@@ -193,6 +193,8 @@ void router_connection_use_cluster_port(struct router *router, uint32_t slot);
 /* While the router is not ready, it closes the clients of the cluster port. A starting one lets them wait. */
 void router_set_ready(struct router *router, bool is_ready);
 struct base_bytes router_refusal(void);
+/* Counts a client for which the driver has no room, and returns router_refusal(). */
+struct base_bytes router_refuse(struct router *router);
 /* Returns the error for a new client that may come in only with a password, if the router would ask it
  * for none. Size 0: it would have to log in. */
 struct base_bytes router_refusal_while_open(const struct router *router);

@@ -69,6 +69,12 @@ struct base_bytes router_refusal(void)
     return base_bytes_text("-ERR max number of clients reached\r\n");
 }
 
+struct base_bytes router_refuse(struct router *router)
+{
+    router->stats.connections_refused++;
+    return router_refusal();
+}
+
 static void address_copy(char to[ROUTER_PEER_ADDRESS_SIZE], const char *address)
 {
     size_t size = strlen(address);

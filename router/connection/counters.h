@@ -19,7 +19,7 @@
     X(bytes_in, "total_net_input_bytes", TOTAL, "bytes", "Read from clients.")                     \
     X(bytes_out, "total_net_output_bytes", TOTAL, "bytes", "Written to clients.")                  \
     X(connections_refused, "rejected_connections", TOTAL, "connections",                           \
-      "Refused because of clients_max.")                                                           \
+      "Refused because of clients_max, the memory for TLS, or the limit on open files.")           \
     X(connections_killed, "clients_closed_for_output", TOTAL, "connections",                       \
       "Closed because the client left too many replies unread.")                                   \
     X(connections_evicted, "evicted_clients", TOTAL, "connections",                                \

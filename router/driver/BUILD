@@ -106,6 +106,7 @@ cc_library(
         ":listener",
         "//lib/base",
         "//lib/base:log",
+        "//lib/base:system",
         "//lib/base:uv",
         "//lib/monitor",
         "//lib/net:address",
@@ -128,6 +129,22 @@ cc_library(
         "//lib/monitor/driver",
         "//ring/cluster/driver:follower",
         "//router",
+    ],
+)
+
+# Remembers nodes for the next start.
+cc_library(
+    name = "known_nodes",
+    srcs = ["known_nodes.c"],
+    hdrs = ["known_nodes.h"],
+    deps = [
+        ":config",
+        "//lib/base",
+        "//lib/base:log",
+        "//lib/base:system",
+        "//lib/base:uv",
+        "//lib/net:address",
+        "//router/courier",
     ],
 )
 
@@ -182,6 +199,7 @@ cc_library(
         ":clients",
         ":config",
         ":events",
+        ":known_nodes",
         ":reporter",
         ":stored",
         "//lib/base",

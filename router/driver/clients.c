@@ -7,6 +7,7 @@
 #include <sys/ioctl.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/monitor/page.h"
 #include "lib/net/address.h"
@@ -25,6 +26,7 @@ enum {
     PLAIN_SIZE = READ_SIZE + TLS_RECORD_SIZE_MAX, /* The most that one read decrypts to. */
     /* Handshakes beyond clients_max, so that a full router can send its error through TLS. */
     HANDSHAKES_SPARE = 8,
+    KEPT_MAX = 8, /* Connections for the operator. A small limit keeps only a sixteenth. */
 };
 
 struct client {
@@ -60,6 +62,7 @@ struct router_clients {
     char unix_address[ADDRESS_SIZE]; /* "PATH:0", as Redis shows both ends of such a connection. */
     uint64_t turn;
     size_t turn_read; /* Bytes read from all clients in this turn. */
+    char trouble[TLS_TEXT_SIZE];
 };
 
 /* `get` chooses the end of the connection. Empty if the connection has ended already. */
@@ -226,28 +229,29 @@ static void limit_handshakes(struct router_clients *clients)
                                     HANDSHAKES_SPARE);
 }
 
-/* The core frees memory only by closing large clients. So idle TLS clients may take only half. */
-static bool has_memory_for_tls(const struct router_clients *clients)
+/* The last places are for the router's own machine, so that the operator can find a leak and end it. */
+static bool is_full(size_t count, size_t most, bool is_near)
 {
-    size_t most = clients->config.clients_size_max / 2 / TLS_STREAM_MEMORY;
-    if (clients->tls_count < most)
-        return true;
-    base_log(BASE_LOG_WARN, "tls_full",
-             "clients=%zu why=\"TLS clients may take half of clients_size_max\" remedy=\"raise "
-             "memory or clients_size_max, or add a router\"",
-             most);
-    return false;
+    return count + (is_near ? 0 : base_earlier(most / 16, KEPT_MAX)) >= most;
+}
+
+/* The core frees memory only by closing large clients. So idle TLS clients may take only half. */
+static bool is_full_for_tls(const struct router_clients *clients, bool is_near)
+{
+    return is_full(clients->tls_count, clients->config.clients_size_max / 2 / TLS_STREAM_MEMORY,
+                   is_near);
+}
+
+static bool is_local(const char *address)
+{
+    return net_address_has_host(address, "127.0.0.1") || net_address_has_host(address, "::1");
 }
 
 /* Returns the error for a TLS client of another machine that would get in without proving anything.
  * Size 0: it may come in. */
-static struct base_bytes protection_error(const struct client *client)
+static struct base_bytes protection_error(const struct client *client, const char *address)
 {
-    char address[ADDRESS_SIZE];
-    end_address(client, uv_tcp_getpeername, address);
-    bool is_local =
-        net_address_has_host(address, "127.0.0.1") || net_address_has_host(address, "::1");
-    if (is_local || client->owner->config.insecure ||
+    if (client->tls == NULL || is_local(address) || client->owner->config.insecure ||
         tls_stream_has_client_certificate(client->tls))
         return base_bytes_of(NULL, 0);
     struct base_bytes error = router_refusal_while_open(client->owner->router);
@@ -260,13 +264,29 @@ static struct base_bytes protection_error(const struct client *client)
     return error;
 }
 
-static bool client_open(struct client *client)
+/* Returns the error for a client that must stay out. router_clients_trouble must know each of these causes. */
+static struct base_bytes client_open(struct client *client)
 {
-    char address[ADDRESS_SIZE], local[ADDRESS_SIZE];
+    struct router_clients *clients = client->owner;
+    char address[ADDRESS_SIZE], local[ADDRESS_SIZE], host[NET_ADDRESS_HOST_SIZE];
     struct router_peer peer = {address, local};
     end_address(client, uv_tcp_getpeername, address);
     end_address(client, uv_tcp_getsockname, local);
-    return router_connection_opened(client->owner->router, &peer, &client->connection) == TORC_OK;
+    const bool is_near = client->is_unix || is_local(address) ||
+                         net_address_has_host(local, net_address_host(address, host));
+    const struct base_bytes error = protection_error(client, address);
+    if (error.size > 0)
+        return error;
+    if (client->tls != NULL && is_full_for_tls(clients, is_near))
+        base_log(BASE_LOG_WARN, "tls_full",
+                 "clients=%u why=\"TLS clients may take half of clients_size_max\" remedy=\"raise "
+                 "memory or clients_size_max, or add a router\"",
+                 clients->tls_count);
+    else if (!is_full(clients->count, clients->config.clients_max, is_near))
+        return router_connection_opened(clients->router, &peer, &client->connection) == TORC_OK
+                   ? error
+                   : router_refusal();
+    return router_refuse(clients->router);
 }
 
 /* Takes over the socket, and the stream if it is not NULL. */
@@ -288,9 +308,9 @@ static void client_add(void *context, int fd, struct tls_stream *tls, unsigned p
         uv_tcp_keepalive(&client->tcp, 1, KEEPALIVE_S);
     }
     clients->config.on_event(clients->config.context);
-    struct base_bytes error = tls != NULL ? protection_error(client) : base_bytes_of(NULL, 0);
-    if (error.size > 0 || (tls != NULL && !has_memory_for_tls(clients)) || !client_open(client)) {
-        refuse(client, error.size > 0 ? error : router_refusal());
+    const struct base_bytes error = client_open(client);
+    if (error.size > 0) {
+        refuse(client, error);
         return;
     }
     client->registered = true;
@@ -335,8 +355,40 @@ static void on_unix_client(void *context, int fd)
 
 static struct base_bytes on_refusal(void *context)
 {
-    (void)context;
-    return router_refusal();
+    const struct router_clients *clients = context;
+    return router_refuse(clients->router);
+}
+
+#define REFUSES "it refuses new clients: "
+
+static const char *tls_trouble(struct router_clients *clients)
+{
+    const struct router_clients_config *config = &clients->config;
+    char text[TLS_TEXT_SIZE];
+    if (!tls_context_is_usable(router_certificate_context(clients->certificate),
+                               (int64_t)base_clock_read(CLOCK_REALTIME, 1), text)) {
+        (void)snprintf(clients->trouble, sizeof(clients->trouble), REFUSES "%.*s",
+                       (int)(sizeof(text) - sizeof(REFUSES)), text);
+        return clients->trouble;
+    }
+    if (is_full_for_tls(clients, false /* is_near */))
+        return REFUSES "TLS clients have taken half of clients_size_max";
+    return !config->insecure && config->tls.auth_clients == TLS_AUTH_CLIENTS_NO &&
+                   !net_address_is_loopback(router_clients_port(clients, ROUTER_PORT_TLS)) &&
+                   router_refusal_while_open(clients->router).size > 0
+               ? REFUSES "it knows no password to ask the clients of other machines for"
+               : NULL;
+}
+
+const char *router_clients_trouble(struct router_clients *clients)
+{
+    const char *plain = router_clients_port(clients, ROUTER_PORT_PLAIN);
+    if (is_full(clients->count, clients->config.clients_max, false /* is_near */))
+        return REFUSES "its connections have reached clients_max";
+    /* If other machines can use a plain port, the load balancer may stand in front of that one. */
+    return clients->handshakes != NULL && (plain[0] == '\0' || net_address_is_loopback(plain))
+               ? tls_trouble(clients)
+               : NULL;
 }
 
 /* ---- Actions ---- */
@@ -613,12 +665,13 @@ size_t router_clients_core_size_max(const struct router_clients *clients)
     return clients->config.clients_size_max - handshakes_size_max(clients);
 }
 
-void router_clients_metrics(const struct router_clients *clients, struct monitor_page *page)
+void router_clients_metrics(struct router_clients *clients, struct monitor_page *page)
 {
     const struct router_certificate *certificate = clients->certificate;
     struct router_handshakes_counts counts = clients->handshakes != NULL
                                                  ? router_handshakes_counts(clients->handshakes)
                                                  : clients->handshake_counts;
+    monitor_page_add(page, MONITOR_refuses_clients, router_clients_trouble(clients) != NULL);
     monitor_page_add(page, MONITOR_tls_expiry_timestamp_seconds, router_clients_expiry_s(clients));
     monitor_page_add(page, MONITOR_tls_reload_ok,
                      certificate == NULL || router_certificate_is_fresh(certificate));

@@ -25,6 +25,7 @@
 #include "router/driver/audit.h"
 #include "router/driver/clients.h"
 #include "router/driver/events.h"
+#include "router/driver/known_nodes.h"
 #include "router/driver/reporter.h"
 #include "router/driver/stored.h"
 #include "router/router.h"
@@ -72,6 +73,7 @@ struct host {
     char name[ROUTER_NAME_SIZE];
     struct router_announced announced;
     struct router_stored *stored;
+    struct router_known_nodes known_nodes;
     uint64_t map_version;
     size_t map_nodes, map_groups; /* In the map that was logged last. */
     struct router_events events;
@@ -214,13 +216,15 @@ static const char *why_out_of_service(const struct host *host)
     return trouble != NULL ? trouble : router_reporter_trouble(host->reporter);
 }
 
-/* A load balancer in front of two sites must send clients only to the open cluster. */
+/* A load balancer in front of two sites must send clients only to the open cluster. A refusal of new clients
+ * comes last, since a load balancer should keep the present connections only if that is the sole reason. */
 static const char *why_not_ready(void *context)
 {
     const struct host *host = context;
     const char *why = why_out_of_service(host);
-    return why != NULL ? why
-                       : router_map_standby_text(router_courier_map(router_courier(host->router)));
+    if (why == NULL)
+        why = router_map_standby_text(router_courier_map(router_courier(host->router)));
+    return why != NULL ? why : router_clients_trouble(host->clients);
 }
 
 static size_t report(struct host *host)
@@ -306,6 +310,7 @@ static void on_look(uv_timer_t *timer)
     monitor_pacing_log_look(&host->pacing_log, host->events.process.name, &facts);
     router_reporter_set_paced(host->reporter, &host->pacing_log.pacing);
     report(host);
+    router_known_nodes_follow(&host->known_nodes, &host->loop, router_courier(host->router));
 }
 
 static void on_farewell_timeout(uv_timer_t *timer)
@@ -373,16 +378,20 @@ static void write_metrics(void *context, struct monitor_page *page)
 static bool open_endpoint(struct host *host)
 {
     const char *own = router_clients_address(host->clients), *tls = host->config->resp_tls_listen;
-    const struct monitor_endpoint_config config = {.listen = host->config->http_listen,
-                                                   .public_address = tls[0] != '\0' ? tls : own,
-                                                   .own_address = own,
-                                                   .shares_port = host->config->resp_reuse_port,
-                                                   .router = host->config->id,
-                                                   .memory_budget = host->config->memory,
-                                                   .net = host->net,
-                                                   .why_not_ready = why_not_ready,
-                                                   .write_metrics = write_metrics,
-                                                   .context = host};
+    const struct monitor_endpoint_config config = {
+        .listen = host->config->http_listen,
+        .public_address = tls[0] != '\0' ? tls : own,
+        .own_address = own,
+        .advertised = host->config->resp_cluster_advertise[0] != '\0'
+                          ? host->config->resp_cluster_advertise
+                          : host->config->resp_advertise,
+        .shares_port = host->config->resp_reuse_port,
+        .router = host->config->id,
+        .memory_budget = host->config->memory,
+        .net = host->net,
+        .why_not_ready = why_not_ready,
+        .write_metrics = write_metrics,
+        .context = host};
     return monitor_endpoint_open(&host->loop, &config, &host->endpoint);
 }
 
@@ -494,8 +503,8 @@ static void make_router(struct host *host)
         .courier =
             {
                 .cluster = host->cluster,
-                .seeds = (const char *const *)config->seeds.items,
-                .seed_count = config->seeds.count,
+                .seeds = host->known_nodes.seeds,
+                .seed_count = host->known_nodes.seed_count,
                 .fetches_users = true,
                 .sends_reports = true,
                 .probe_ms = PROBE_MS,
@@ -613,6 +622,7 @@ static void close_all(struct host *host)
     monitor_pacing_log_fini(&host->pacing_log);
     router_events_fini(&host->events);
     router_stored_free(host->stored);
+    router_known_nodes_fini(&host->known_nodes);
     free(host->peers);
 }
 
@@ -623,6 +633,7 @@ int router_host_run(struct router_driver_config *config, struct base_settings *s
     uv_loop_init(&host.loop);
     make_identity(&host);
     router_events_init(&host.events, config->id);
+    router_known_nodes_init(&host.known_nodes, config);
     host.pacing_log.pacing.is_router = true;
     if (router_audit_open(config->id, config->audit_file) && open_clients(&host) &&
         open_net(&host) && open_endpoint(&host)) {

@@ -163,5 +163,5 @@ struct base_bytes router_stored_report(struct router_stored *stored, const struc
     ROUTER_SETTINGS(BASE_SETTING_SKIP, TELL, BASE_SETTING_SKIP)
 #undef TELL
     publish_metrics(stored);
-    return cluster_follower_report(stored->follower, monitor_endpoint_address(stored->endpoint));
+    return cluster_follower_report(stored->follower, monitor_endpoint_target(stored->endpoint));
 }

@@ -36,6 +36,9 @@
         "Addresses of some nodes of the cluster, at least one. The router learns the other "       \
         "nodes from them. With several seeds it can start while one of them is down.",             \
         .check = check_seed, .spell = net_address_spell_node)                                      \
+    DRIVER(char *, known_nodes_file, "known_nodes_file", STRING, 0, 0, "",                         \
+        "A file in which the router keeps the addresses of up to 16 nodes. At its next start it "  \
+        "asks them beside the seeds, which may have left the cluster. The systemd unit sets it.")  \
     DRIVER(char *, resp_listen, "resp.listen", STRING, 0, 0, "127.0.0.1:7379",                     \
         "The address to which Redis clients connect without TLS. If the port is *, the system "    \
         "chooses one. Empty: the router has only resp.tls_listen or unixsocket.",                  \
@@ -158,7 +161,8 @@
         "How long the router waits for commands under way before it stops.",                       \
         BASE_STORED_AT_ONCE)                                                                       \
     ROUTER(uint32_t, clients_max, "clients_max", INTEGER, 1, 1000000, "10000",                     \
-        "The highest number of client connections. Further clients get an error. If the limit "    \
+        "The highest number of client connections. Further clients get an error. The last "        \
+        "sixteenth, but at most 8, are kept for clients on the router's own machine. If the limit "\
         "on open files (ulimit -n) allows fewer, the router starts with a lower number and a "     \
         "line in the log.",                                                                        \
         BASE_STORED_AT_ONCE)                                                                       \

@@ -701,6 +701,7 @@ static bool open_endpoint(struct host *host)
     const struct monitor_endpoint_config config = {.listen = host->config->http_listen,
                                                    .public_address = host->config->listen,
                                                    .own_address = net_address(host->net),
+                                                   .advertised = host->config->advertise,
                                                    .node = host->config->node,
                                                    .memory_budget = host->config->memory,
                                                    .net = host->net,

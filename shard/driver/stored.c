@@ -169,7 +169,7 @@ struct base_bytes shard_stored_follow(struct shard_stored *stored, uv_loop_t *lo
     /* A write that has ended is reported before the next one begins, since that may fail for ever. */
     if (!stored->is_writing && (!stored->is_outdated || stored->error != 0))
         stored->report =
-            cluster_follower_report(stored->follower, monitor_endpoint_address(endpoint));
+            cluster_follower_report(stored->follower, monitor_endpoint_target(endpoint));
     if (!stored->is_writing && stored->is_outdated && uv_now(loop) >= stored->retry_at_ms)
         begin_write(stored, loop);
     return stored->report;

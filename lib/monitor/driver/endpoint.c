@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "lib/base/assert.h"
 #include "lib/base/clock.h"
@@ -24,7 +25,7 @@ struct monitor_endpoint {
     uv_loop_t *loop;
     struct http_server *local, *published;    /* Either may be NULL. */
     char local_address[NET_TCP_ADDRESS_SIZE]; /* http.listen with its real port, or "". */
-    char failure[NET_TCP_TEXT_SIZE];
+    char failure[NET_TCP_TEXT_SIZE], target[NET_ADDRESS_TEXT_SIZE];
     char id[ID_SIZE];
     int64_t started_us;
     struct base_builder metrics, text; /* The bodies of the last answers. */
@@ -209,6 +210,17 @@ const char *monitor_endpoint_address(const struct monitor_endpoint *endpoint)
     const struct http_server *server =
         endpoint->published != NULL ? endpoint->published : endpoint->local;
     return server != NULL ? http_server_address(server) : "";
+}
+
+const char *monitor_endpoint_target(struct monitor_endpoint *endpoint)
+{
+    const char *address = monitor_endpoint_address(endpoint), *host = endpoint->config.advertised;
+    char machine[NET_ADDRESS_HOST_SIZE] = "";
+    if (!net_address_is_wildcard(address))
+        return address;
+    if (host == NULL || host[0] == '\0')
+        host = gethostname(machine, sizeof(machine) - 1) == 0 ? machine : address;
+    return net_address_join(host, net_address_port(address), endpoint->target);
 }
 
 /* ---- Beginning and end ---- */

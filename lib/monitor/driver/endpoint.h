@@ -22,6 +22,8 @@ struct monitor_endpoint_config {
     /* For monitor_endpoint_publish: the address at which other machines reach the process, and the one whose
      * port counts. Both are as "10.0.0.1:7401", with or without "tcp://". */
     const char *public_address, *own_address;
+    const char *
+        advertised; /* An address with this machine's name for other machines. NULL or "": its host name. */
     bool shares_port;   /* Other processes may have the same own_address. */
     uint64_t node;      /* The node's number. 0: it has none yet. */
     const char *router; /* The router's id. NULL: the process is a node. */
@@ -46,6 +48,8 @@ bool monitor_endpoint_open(uv_loop_t *loop, const struct monitor_endpoint_config
 const char *monitor_endpoint_publish(struct monitor_endpoint *endpoint, bool publishes);
 /* The published address, or else that of http.listen, or else "". Valid until the next publish. */
 const char *monitor_endpoint_address(const struct monitor_endpoint *endpoint);
+/* The same as a target for Prometheus: with the advertised host in the place of a wildcard. */
+const char *monitor_endpoint_target(struct monitor_endpoint *endpoint);
 /* The loop has to run once more afterwards. NULL is a no-op. */
 void monitor_endpoint_close(struct monitor_endpoint *endpoint);
 

@@ -31,6 +31,15 @@ groups:
           summary: "No router of {{ $labels.job }} serves Redis clients"
           runbook_url: docs/reference/alerts.md#torcnorouter
 
+      # A router at its limit passes whenever one client leaves, and such a moment must not restart the wait.
+      - alert: TorcRouterRefusesClients
+        expr: max_over_time(torc_refuses_clients[1m]) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The router {{ $labels.instance }} refuses new clients"
+          runbook_url: docs/reference/alerts.md#torcrouterrefusesclients
+
       # One node that is cut off knows no leader, though the others have one. And a leader may be missing
       # from the sum only because its scrape has failed. So both signs are needed.
       - alert: TorcShardLeaderless

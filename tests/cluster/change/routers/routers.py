@@ -112,6 +112,27 @@ def a_revoked_key_and_an_old_certificate_are_problems(cluster):
     wait_until(cluster.is_healthy, "the router serves with another key")
 
 
+def a_router_outlives_its_seeds(cluster):
+    def restart():
+        cluster.stop("router")
+        cluster.start_router([cluster.at(1)])
+
+    file = cluster.dir / "known"
+    cluster.router_settings["known_nodes_file"] = str(file)
+    cluster.create(count=1, shards=1)
+    cluster.start(2, 2)
+    cluster.admin("replace", 1, "--with", cluster.at(2), "--yes", nodes=[cluster.at(1)], expect=0)
+    wait_until(lambda: file.exists() and file.read_text() == f"{cluster.id}\n{cluster.at(2)}\n", "the file follows")
+    cluster.stop(1)
+    restart()
+    wait_until(cluster.serves, "the router finds the new node")
+
+    cluster.router_settings.update({"known_nodes_file": str(cluster.dir / "missing/known"), "seeds": [cluster.at(2)]})
+    restart()
+    cluster.wait_logged("router", "event=known_nodes_unsaved .*No such file")
+    wait_until(cluster.serves, "the router serves without the file")
+
+
 def a_lost_router_raises_alerts(cluster):
     cluster.settings["http.listen"] = cluster.resp(101)
     cluster.create(count=1, shards=1)
@@ -126,5 +147,6 @@ def a_lost_router_raises_alerts(cluster):
 
 
 processes.run(
-    routers_come_and_go, a_revoked_key_and_an_old_certificate_are_problems, a_lost_router_raises_alerts, kind=Cluster
+    routers_come_and_go, a_revoked_key_and_an_old_certificate_are_problems, a_router_outlives_its_seeds,
+    a_lost_router_raises_alerts, kind=Cluster
 )

@@ -131,6 +131,7 @@ CASES = [
     ("TorcCertificateExpires",
      {"torc_tls_expiry_timestamp_seconds": steps((14 * 86400 + 599, 2400), (90 * 86400, 1200))}, *around(0)),
     ("TorcCertificateExpires", {"torc_tls_expiry_timestamp_seconds": steady(0)}, *NEVER),
+    ("TorcRouterRefusesClients", {"torc_refuses_clients": fault(0, 1)}, *around(120, 60)),
     ("TorcCertificateNotLoaded", {"torc_tls_reload_ok": fault(1, 0)}, *around(120)),
     ("TorcHistoryBehind", following("history", lag(90, 91)), *around(300)),
     ("TorcHistoryBehind", following("history", lag(-90, -91)), *around(300)),

@@ -242,6 +242,52 @@ def limits_hold(cluster):
     wait_until(lambda: is_admitted(cluster), "there is room again")
 
 
+def readiness_follows_new_clients(cluster):
+    def expect(text):
+        wait_until(lambda: text in watched.get(cluster.http("router"), "/readyz")[1], f"/readyz says {text}")
+        assert cluster.metric("torc_refuses_clients") == (text != "ok")
+
+    def restart(**settings):
+        cluster.stop("router")
+        cluster.router_settings.update(settings)
+        cluster.start_router([cluster.at(1)])
+
+    far = f"{cluster.net}.77"
+    cluster.settings["insecure"] = True  # It stores users without keys.
+    cluster.create(count=1, shards=1)
+    restart(**{"resp.tls_listen": "0.0.0.0:*"})
+    expect("refuses new clients: it knows no password")
+    assert cluster.client().config_set("requirepass", "secret")
+    expect("ok")
+    assert redis.Redis(f"{cluster.net}.200", cluster.port, password="secret").config_set("requirepass", "")
+
+    # One of 16 connections is kept for the router's own machine.
+    restart(clients_max=16, insecure=True, **{"resp.tls_listen": f"{cluster.tls[0]}:{cluster.port}"})
+    expect("ok")
+    clients = [cluster.connect(source=far) for _ in range(15)]
+    assert all(map(ping, clients)) and rest_of(cluster.connect(source=far)) == FULL
+    expect("refuses new clients: its connections have reached clients_max")
+    with cluster.connect(source=cluster.tls[0]) as operator:
+        operator.sendall(b"INFO stats\r\nQUIT\r\n")
+        assert b"rejected_connections:1\r\n" in rest_of(operator)
+    clients.pop().close()
+    expect("ok")
+
+    restart(clients_max=100, clients_size_max="1MiB")
+    expect("ok")
+    clients = [cluster.connect() for _ in range(12)]
+    expect("refuses new clients: TLS clients have taken")
+
+    cluster.openssl("x509", "-in", "router.crt", "-key", "router.key", "-days", "-1", "-out", "expired.crt")
+    (cluster.dir / "router.crt").rename(cluster.dir / "valid.crt")
+    (cluster.dir / "expired.crt").rename(cluster.dir / "router.crt")
+    restart()
+    expect("refuses new clients: the certificate in tls-cert-file has expired")
+    (cluster.dir / "valid.crt").rename(cluster.dir / "router.crt")
+    cluster.running["router"].send_signal(signal.SIGHUP)
+    expect("ok")
+
+
 def wrong_settings_are_explained(cluster):
     def check(status, pattern, **changes):
         settings = {"cluster": cluster.id, "seeds": cluster.at(1), **cluster.router_settings, **changes}
@@ -275,4 +321,4 @@ def wrong_settings_are_explained(cluster):
 
 
 processes.run(clients_are_served, certificates_admit_clients, other_machines_need_a_password, limits_hold,
-              wrong_settings_are_explained, kind=Cluster)
+              readiness_follows_new_clients, wrong_settings_are_explained, kind=Cluster)

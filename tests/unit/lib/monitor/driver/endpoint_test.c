@@ -120,12 +120,17 @@ Test(endpoint, publishing_keeps_the_port_of_http_listen)
     prepare();
     close(place.fd);
     config.public_address = config.own_address = "tcp://*:7401";
+    config.advertised = "tcp://[fd00::7]:7401";
     cr_assert(monitor_endpoint_open(&loop, &config, &endpoint));
     cr_assert_str_empty(monitor_endpoint_publish(endpoint, true));
     cr_assert_str_eq(monitor_endpoint_address(endpoint) + strlen("0.0.0.0"),
                      strchr(place.address, ':'));
+    char target[64];
+    snprintf(target, sizeof(target), "[fd00::7]%s", strchr(place.address, ':'));
+    cr_assert_str_eq(monitor_endpoint_target(endpoint), target);
     expect(ask("/healthz"), "200", "ok");
     cr_assert_str_empty(monitor_endpoint_publish(endpoint, false));
+    cr_assert_str_eq(monitor_endpoint_target(endpoint), place.address);
     cr_assert_str_eq(monitor_endpoint_address(endpoint), place.address);
     expect(ask("/healthz"), "200", "ok");
     stop();

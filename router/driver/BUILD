@@ -137,6 +137,7 @@ cc_library(
     name = "known_nodes",
     srcs = ["known_nodes.c"],
     hdrs = ["known_nodes.h"],
+    visibility = ["//tests:__subpackages__"],
     deps = [
         ":config",
         "//lib/base",

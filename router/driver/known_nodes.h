@@ -21,7 +21,7 @@ struct router_known_nodes { /* It must not be moved, and must outlive the loop. 
     struct base_builder text; /* It belongs to the pool's thread while `is_writing`. */
     uv_work_t work;
     bool is_writing;
-    int error; /* Of the last write. */
+    int error; /* The errno of the last write, or 0. */
     uint64_t retry_ms;
 };
 

@@ -162,6 +162,14 @@ def idle_clients_are_closed(cluster):
         assert b"pong" in subscriber.recv(100)
 
 
+def a_full_router_pages(cluster, prometheus):
+    with cluster.connect() as client:
+        assert ping(client)
+        cluster.admin("config", "set", "clients_max=1", "--yes", expect=0)
+        prometheus.wait_for(("TorcRouterRefusesClients", cluster.http("router")))
+    cluster.admin("config", "unset", "clients_max", "--yes", expect=0)
+
+
 def clients_are_served(cluster):
     prometheus = watched.Prometheus(cluster, {"torc": [cluster.http("router")]})
     cluster.create(count=1, shards=2)
@@ -174,6 +182,7 @@ def clients_are_served(cluster):
     strangers_are_closed(cluster)
     wait_until(lambda: watched.get(prometheus.address, "/-/ready")[0] == 200, "Prometheus is ready")
     certificates_change_under_load(cluster, prometheus)
+    a_full_router_pages(cluster, prometheus)
     idle_clients_are_closed(cluster)
     assert [rest_of(one) for one in slow] == [b"", b""] and time.monotonic() - began > 9
     with socket.create_connection(cluster.tls), cluster.connect():

@@ -42,6 +42,15 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "known_nodes_test",
+    deps = [
+        "//router/driver:known_nodes",
+        "//tests/lib:scratch",
+        "//tests/unit/router:courier_world",
+    ],
+)
+
+torc_unit_test(
     name = "events_test",
     deps = [
         "//router/driver:events",

@@ -173,7 +173,8 @@ bool admin_upload_open(struct admin_upload *upload, const char *location)
     if (state != ADMIN_BUCKET_EMPTY && state != ADMIN_BUCKET_UNFINISHED) {
         upload->is_unreadable = state == ADMIN_BUCKET_UNREADABLE;
         if (!upload->is_unreadable)
-            return admin_fail_false("%s is not empty; give each backup a new prefix", location);
+            admin_fail("%s is not empty; give each backup a new prefix", location);
+        return false;
     }
     enum admin_objects_fitness fitness = store_test(upload->objects);
     upload->is_unreadable = fitness == ADMIN_OBJECTS_UNTESTED;

@@ -161,7 +161,8 @@ bool admin_rotation_open(struct admin_rotation *rotation, const char *parent)
         if (errno == EWOULDBLOCK)
             admin_fail("%s is being written by another backup; wait until that has ended", parent);
         else
-            return admin_fail_false("%s/" LOCK " cannot be locked: %s", parent, strerror(errno));
+            admin_fail("%s/" LOCK " cannot be locked: %s", parent, strerror(errno));
+        return false;
     }
     ADMIN_STORE(rotation->unfinished, "%s/" UNFINISHED, parent);
     return admin_archive_delete(rotation->unfinished);

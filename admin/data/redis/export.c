@@ -6,10 +6,10 @@
 #include <libgen.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/data/backup/rotation.h"
 #include "admin/data/backup/shift.h"
 #include "admin/cli/frame.h"
@@ -50,8 +50,8 @@ static int write_fail(const char *path)
 static bool is_ours(int fd, const char *path)
 {
     struct stat opened, named;
-    return (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) && fstat(fd, &opened) == 0 &&
-           lstat(path, &named) == 0 && opened.st_ino == named.st_ino;
+    return admin_lock(fd) && fstat(fd, &opened) == 0 && lstat(path, &named) == 0 &&
+           opened.st_ino == named.st_ino;
 }
 
 /* Takes over the file of an export that was killed. The lock keeps a running one from losing its own. */

@@ -80,10 +80,9 @@ static void fd_close(int *fd)
     *fd = -1;
 }
 
-static const char *segment_name(uint64_t offset, char name[NAME_SIZE])
+static struct admin_text segment_name(uint64_t offset)
 {
-    snprintf(name, NAME_SIZE, SEGMENT_PREFIX "%020" PRIu64, offset);
-    return name;
+    return admin_text(SEGMENT_PREFIX "%020" PRIu64, offset);
 }
 
 static bool fail(const struct admin_source_spool *spool, const char *verb,
@@ -219,7 +218,6 @@ static int segment_compare(const void *a, const void *b)
 
 static bool segments_list(struct admin_source_spool *spool, char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    char name[NAME_SIZE];
     DIR *dir = opendir(spool->dir);
     if (dir == NULL)
         return fail(spool, "read", error);
@@ -228,8 +226,8 @@ static bool segments_list(struct admin_source_spool *spool, char error[ADMIN_SOU
         struct stat file;
         uint64_t offset;
         if (base_slice_skip(&rest, SEGMENT_PREFIX) && base_number_read_unsigned(rest, &offset) &&
-            strcmp(segment_name(offset, name), entry->d_name) == 0 &&
-            fstatat(spool->dir_fd, name, &file, 0) == 0)
+            strcmp(segment_name(offset).text, entry->d_name) == 0 &&
+            fstatat(spool->dir_fd, entry->d_name, &file, 0) == 0)
             segment_add(spool, (struct segment){offset, (uint64_t)file.st_size});
     }
     closedir(dir);
@@ -241,13 +239,12 @@ static bool segments_list(struct admin_source_spool *spool, char error[ADMIN_SOU
 /* The head goes first. The other files mean nothing without it, and the next opening deletes them. */
 void admin_source_spool_clear(struct admin_source_spool *spool)
 {
-    char name[NAME_SIZE];
     if (unlinkat(spool->dir_fd, HEAD_NAME, 0) == 0)
         (void)fsync(spool->dir_fd);
     (void)unlinkat(spool->dir_fd, HEAD_NAME ".new", 0);
     (void)unlinkat(spool->dir_fd, SNAPSHOT_NAME, 0);
     for (size_t i = 0; i < spool->segment_count; i++)
-        (void)unlinkat(spool->dir_fd, segment_name(spool->segments[i].offset, name), 0);
+        (void)unlinkat(spool->dir_fd, segment_name(spool->segments[i].offset).text, 0);
     fd_close(&spool->fd);
     fd_close(&spool->cursor.fd);
     pthread_mutex_lock(&spool->mutex);
@@ -260,10 +257,9 @@ void admin_source_spool_clear(struct admin_source_spool *spool)
  * synced here, before anybody reads them. */
 static bool newest_recover(struct admin_source_spool *spool, char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    char name[NAME_SIZE];
     struct segment *newest = &spool->segments[spool->segment_count - 1];
     spool->fd =
-        openat(spool->dir_fd, segment_name(newest->offset, name), O_RDWR | O_APPEND | O_CLOEXEC);
+        openat(spool->dir_fd, segment_name(newest->offset).text, O_RDWR | O_APPEND | O_CLOEXEC);
     if (spool->fd < 0)
         return fail(spool, "open", error);
     struct cursor cursor = {.fd = spool->fd, .offset = newest->offset};
@@ -448,12 +444,11 @@ bool admin_source_spool_commit(struct admin_source_spool *spool,
 static bool record_append(struct admin_source_spool *spool, struct base_bytes content,
                           char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    char name[NAME_SIZE];
     struct admin_source_spool_facts facts = admin_source_spool_facts(spool);
     uint64_t offset = facts.synced.offset;
     TORC_ASSERT(facts.id != 0);
     if (spool->fd < 0 || spool->file_size > spool->segment_size) {
-        if (!file_begin(spool, segment_name(offset, name), error))
+        if (!file_begin(spool, segment_name(offset).text, error))
             return false;
         segment_add(spool, (struct segment){offset, 0});
     }
@@ -515,7 +510,6 @@ enum torc_status admin_source_spool_read(struct admin_source_spool *spool, uint6
                                          char error[ADMIN_SOURCE_ERROR_SIZE],
                                          struct base_bytes *ret_bytes)
 {
-    char name[NAME_SIZE];
     struct admin_source_spool_facts facts = admin_source_spool_facts(spool);
     struct cursor *cursor = &spool->cursor;
     size_t size = 0;
@@ -531,16 +525,16 @@ enum torc_status admin_source_spool_read(struct admin_source_spool *spool, uint6
         return TORC_OK;
     }
     uint64_t segment = segment_find(spool, offset);
-    segment_name(segment, name);
+    const struct admin_text name = segment_name(segment);
     if (cursor->fd < 0 || cursor->segment != segment || cursor->offset > offset) {
         fd_close(&cursor->fd);
-        *cursor =
-            (struct cursor){openat(spool->dir_fd, name, O_RDONLY | O_CLOEXEC), segment, 0, segment};
+        *cursor = (struct cursor){openat(spool->dir_fd, name.text, O_RDONLY | O_CLOEXEC), segment,
+                                  0, segment};
     }
     while (cursor->offset <= offset) {
         size = cursor->fd < 0 ? 0 : record_read(spool, facts.id, cursor);
         if (size == 0)
-            return damaged(spool, name, error);
+            return damaged(spool, name.text, error);
     }
     size_t wanted = (size_t)(cursor->offset - offset);
     *ret_bytes = base_bytes_of(spool->content + size - wanted, wanted);
@@ -549,7 +543,6 @@ enum torc_status admin_source_spool_read(struct admin_source_spool *spool, uint6
 
 void admin_source_spool_release(struct admin_source_spool *spool, uint64_t offset)
 {
-    char name[NAME_SIZE];
     pthread_mutex_lock(&spool->mutex);
     while (spool->segment_count > 1 && spool->segments[1].offset <= offset) {
         struct segment oldest = spool->segments[0];
@@ -557,7 +550,7 @@ void admin_source_spool_release(struct admin_source_spool *spool, uint64_t offse
         memmove(spool->segments, spool->segments + 1, spool->segment_count * sizeof(oldest));
         spool->facts.size -= oldest.size;
         pthread_mutex_unlock(&spool->mutex);
-        (void)unlinkat(spool->dir_fd, segment_name(oldest.offset, name), 0);
+        (void)unlinkat(spool->dir_fd, segment_name(oldest.offset).text, 0);
         pthread_mutex_lock(&spool->mutex);
     }
     pthread_mutex_unlock(&spool->mutex);

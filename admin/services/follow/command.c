@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/report.h"
 #include "admin/client/name_wait.h"
 #include "admin/data/backup/spool.h"
@@ -262,12 +263,9 @@ int admin_import_main(int argc, char **argv)
 {
     static struct command command;
     struct admin_import_wish *import = &command.wish.import;
-    const char *dir = getenv("TMPDIR");
     size_t count, address_count = 0;
-    /* The usual directory for temporary files is often in memory. */
-    import->space = (struct admin_workspace){base_allocator_system(),
-                                             dir != NULL && dir[0] != '\0' ? dir : "/var/tmp",
-                                             ADMIN_WORKSPACE_MEMORY};
+    import->space =
+        (struct admin_workspace){base_allocator_system(), admin_temp_dir(), ADMIN_WORKSPACE_MEMORY};
     import->view = &command.view;
     import->files = command.files;
     int code = options_read(&command, argc, argv, &count);

@@ -24,13 +24,6 @@ struct look {
     bool is_writable;
 };
 
-__attribute__((format(printf, 2, 3))) static bool refuse(struct admin_quiet *quiet,
-                                                         const char *format, ...)
-{
-    ADMIN_FORMAT(quiet->error, format);
-    return false;
-}
-
 /* Each look connects anew, since a server closes a connection that is idle for its `timeout`. */
 static bool look_take(struct admin_quiet *quiet, const struct admin_source *server,
                       struct look *look)
@@ -40,7 +33,7 @@ static bool look_take(struct admin_quiet *quiet, const struct admin_source *serv
     if (admin_source_link_open(server, -1 /* cancel_fd */, quiet->error, &link) != TORC_OK)
         return false;
     const bool has_info = admin_source_ask(link, &reply, "INFO all") == TORC_OK ||
-                          refuse(quiet, "%s", admin_source_link_error(link));
+                          ADMIN_FAIL_INTO(quiet->error, "%s", admin_source_link_error(link));
     if (has_info) {
         const struct base_bytes info = reply.text;
         *look = (struct look){
@@ -68,14 +61,16 @@ static bool replica_await(struct admin_quiet *quiet, const struct admin_source *
         if (!look_take(quiet, replica, &look))
             return false;
         if (look.is_writable)
-            return refuse(quiet,
-                          "the replica %s takes writes. Send it CONFIG SET replica-read-only yes",
-                          replica->name);
+            return ADMIN_FAIL_INTO(
+                quiet->error,
+                "the replica %s takes writes. Send it CONFIG SET replica-read-only yes",
+                replica->name);
         if (strcmp(look.position.id, goal->id) == 0 && look.position.offset >= goal->offset)
             return true;
     } while (admin_wait_next(&wait));
-    return refuse(quiet, "the replica %s lacks writes of its primary %s. Name that server instead",
-                  replica->name, primary->name);
+    return ADMIN_FAIL_INTO(
+        quiet->error, "the replica %s lacks writes of its primary %s. Name that server instead",
+        replica->name, primary->name);
 }
 
 static bool primary_begin(struct admin_quiet *quiet, const struct admin_source *source,
@@ -89,7 +84,7 @@ static bool primary_begin(struct admin_quiet *quiet, const struct admin_source *
     for (; look.primary.port != 0; hops++) {
         if (hops == HOPS_MAX ||
             !admin_source_move(&primary->source, look.primary.host, look.primary.port))
-            return refuse(quiet, "%s leads to no valid primary", source->name);
+            return ADMIN_FAIL_INTO(quiet->error, "%s leads to no valid primary", source->name);
         if (look_take(quiet, &primary->source, &look))
             continue;
         if (hops > 0)
@@ -101,11 +96,11 @@ static bool primary_begin(struct admin_quiet *quiet, const struct admin_source *
     }
     primary->audit.look = look.counts;
     if (hops > 1 && quiet->layout.is_cluster)
-        return refuse(quiet,
-                      "the Redis Cluster is failing over. Run this command again afterwards");
+        return ADMIN_FAIL_INTO(
+            quiet->error, "the Redis Cluster is failing over. Run this command again afterwards");
     return (hops == 1 || replica_await(quiet, source, &primary->source, &look.position)) &&
            (admin_source_topology_check(&primary->topology) ||
-            refuse(quiet, "%s", primary->topology.error));
+            ADMIN_FAIL_INTO(quiet->error, "%s", primary->topology.error));
 }
 
 bool admin_quiet_begin(struct admin_quiet *quiet, const struct admin_source *source)
@@ -144,11 +139,13 @@ bool admin_quiet_holds(struct admin_quiet *quiet)
             return false;
         quiet->is_written = true;
         if (look.primary.port != 0 || look.counts.server != primary->audit.look.server)
-            return refuse(quiet, "%s has restarted or failed over since the snapshot",
-                          primary->source.name);
+            return ADMIN_FAIL_INTO(quiet->error,
+                                   "%s has restarted or failed over since the snapshot",
+                                   primary->source.name);
         if (admin_audit_judge(&primary->audit, &look.counts).has_changed)
-            return refuse(quiet, "%s is still being written, so the snapshot lacks writes",
-                          primary->source.name);
+            return ADMIN_FAIL_INTO(quiet->error,
+                                   "%s is still being written, so the snapshot lacks writes",
+                                   primary->source.name);
         quiet->is_written = false;
     }
     return true;
@@ -160,14 +157,15 @@ bool admin_quiet_confirm(struct admin_quiet *quiet)
         struct quiet_primary *primary = &quiet->primaries[i];
         primary->topology.has_asked_sentinel = false; /* Its answer may be hours old. */
         if (!admin_source_topology_check(&primary->topology))
-            return refuse(quiet, "%s", primary->topology.error);
+            return ADMIN_FAIL_INTO(quiet->error, "%s", primary->topology.error);
         if (!quiet->layout.is_cluster)
             continue;
         if (admin_source_layout_get(&primary->source, &quiet->layout.primaries[i], quiet->error,
                                     &quiet->seen) != TORC_OK)
             return false;
         if (!admin_source_layout_equal(&quiet->seen, &quiet->layout))
-            return refuse(quiet, "slots of the Redis Cluster have moved since the snapshots");
+            return ADMIN_FAIL_INTO(quiet->error,
+                                   "slots of the Redis Cluster have moved since the snapshots");
     }
     const uint64_t passed_ms = admin_now_ms() - quiet->began_ms;
     if (passed_ms < QUIET_MS)

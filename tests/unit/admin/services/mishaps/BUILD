@@ -46,6 +46,7 @@ cc_test(
         "//tests/lib:no_git",
         "//tests/lib:scratch",
         "//tests/sim/planted:wrap",
+        "//tests/unit/admin:blank",
         "//tests/unit/admin/services/record:rig",
         "//tests/unit/admin/services/standby:world",
         "//tests/unit/lib/collection:on_machine",

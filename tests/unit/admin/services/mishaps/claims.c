@@ -4,6 +4,7 @@
 #include "admin/data/history/commands/copy.h"
 #include "admin/inspect/status/history.h"
 #include "tests/lib/scratch.h"
+#include "tests/unit/admin/blank.h"
 #include "tests/unit/admin/services/mishaps/day.h"
 
 static const struct day_truth *truth_of(uint64_t cut, uint64_t checksum)
@@ -29,11 +30,12 @@ static const Torc__Wire__ToolReport *claim_read(void)
     map.settings.history.id = trio_newest_map(rig.trio)->settings.history.id;
     status.map = &map;
     status.count = 1;
-    status.nodes[0].reply = (Torc__Wire__StatusReply *)(uintptr_t)reply;
+    status.nodes[0].report = decoded(reply);
     FILE *out = fmemopen(line, sizeof(line), "w");
     admin_history_show(&status, trio_wall_ms(rig.trio),
                        &(struct admin_screen){.out = out, .columns = 200});
     fclose(out);
+    admin_report_free(status.nodes[0].report);
     return strstr(line, "restorable") != NULL ? reply->tools[0] : NULL;
 }
 

@@ -147,40 +147,29 @@ static void fetch_newest(const struct cluster_map *map, bool wants_keys,
     admin_access_survey_fini(&survey);
 }
 
-static enum torc_status record_read(const struct cluster_map *map, bool wants_keys,
-                                    struct access_record *record,
-                                    char ret_text[ADMIN_PLACE_TEXT_SIZE])
+static bool record_read(const struct cluster_map *map, bool wants_keys,
+                        struct access_record *record)
 {
     struct admin_wait wait = admin_wait_for(PATIENCE_MS, PAUSE_MS);
-    for (fetch_newest(map, wants_keys, record); record->version < map->access_version;
-         fetch_newest(map, wants_keys, record)) {
-        if (!admin_wait_next(&wait)) {
-            admin_store(ret_text, ADMIN_PLACE_TEXT_SIZE,
-                        "no node that answers has the newest access keys and users; `torc-admin "
-                        "status` says which nodes are missing");
-            return TORC_TIMEOUT;
-        }
-    }
-    return TORC_OK;
+    do
+        fetch_newest(map, wants_keys, record);
+    while (record->version < map->access_version && admin_wait_next(&wait));
+    return record->version >= map->access_version;
 }
 
-enum torc_status admin_access_read(const struct cluster_map *map, struct access_record *record,
-                                   char ret_text[ADMIN_PLACE_TEXT_SIZE])
+bool admin_access_read(const struct cluster_map *map, struct access_record *record)
 {
-    return record_read(map, true /* wants_keys */, record, ret_text);
+    return record_read(map, true /* wants_keys */, record);
 }
 
 int admin_access_read_or_fail(const struct cluster_map *map, struct access_record *record)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    return admin_access_read(map, record, text) == TORC_OK ? 0 : admin_fail("%s", text);
+    return admin_access_read(map, record) ? 0 : admin_fail(ADMIN_ACCESS_UNREAD);
 }
 
-enum torc_status admin_access_read_users(const struct cluster_map *map,
-                                         struct access_record *record,
-                                         char ret_text[ADMIN_PLACE_TEXT_SIZE])
+bool admin_access_read_users(const struct cluster_map *map, struct access_record *record)
 {
-    return record_read(map, false /* wants_keys */, record, ret_text);
+    return record_read(map, false /* wants_keys */, record);
 }
 
 enum torc_status admin_access_ask_users(struct admin_caller *caller, const char *address,
@@ -200,16 +189,18 @@ struct admin_outcome admin_access_send(const struct cluster_map *map, struct adm
                                        uint64_t *ret_version)
 {
     const uint64_t deadline_ms = admin_now_ms() + ADMIN_PLACE_TIMEOUT_MS;
-    struct admin_outcome outcome = {0};
+    struct admin_outcome outcome;
     struct access_record record;
     const char *text;
     access_record_init(&record, base_allocator_system());
-    while ((outcome.status = admin_access_read(map, &record, outcome.text)) == TORC_OK) {
+    do {
+        if (!admin_access_read(map, &record)) {
+            outcome = (struct admin_outcome){.status = TORC_TIMEOUT, .text = ADMIN_ACCESS_UNREAD};
+            break;
+        }
         edit.version = record.version;
         outcome = admin_change_send(map, admin_change_access(&edit));
-        if (outcome.status != TORC_STALE || admin_now_ms() >= deadline_ms)
-            break;
-    }
+    } while (outcome.status == TORC_STALE && admin_now_ms() < deadline_ms);
     if (outcome.status == TORC_OK) {
         /* The edit is made in the tool's copy too. That gives a lower bound of the new version even if the leader dies
          * before any node has told the tool of it. Only the leader's outcome counts. */

@@ -1,8 +1,6 @@
 /*
  * admin/client/access -- reads and changes the access record of a cluster, and asks the nodes which
  * version they have stored. `map` is from admin_target_map.
- *
- * Unless the status is TORC_OK, ret_text gives the reason for people, without a final full stop.
  */
 #ifndef TORC_ADMIN_CLIENT_ACCESS_H
 #define TORC_ADMIN_CLIENT_ACCESS_H
@@ -45,16 +43,18 @@ const char *admin_access_obstacle(const struct admin_access_node *node, uint64_t
 bool admin_access_await(const struct cluster_map *map, uint64_t version,
                         struct admin_access_survey *ret_survey);
 
+#define ADMIN_ACCESS_UNREAD                                                                        \
+    "no node that answers has the newest access keys and users; `torc-admin status` says which "   \
+    "nodes are missing"
+
 /* Replaces `record` by the newest that a node has. If the map names none, the record stays as it is.
- * TORC_TIMEOUT: no node that answers has the map's version. */
-enum torc_status admin_access_read(const struct cluster_map *map, struct access_record *record,
-                                   char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+ * Returns false if no node that answers has the map's version, which ADMIN_ACCESS_UNREAD tells people. */
+bool admin_access_read(const struct cluster_map *map, struct access_record *record) TORC_MUST_CHECK;
 /* The same. Returns 0, or 1 after it has printed the reason. */
 int admin_access_read_or_fail(const struct cluster_map *map, struct access_record *record);
 /* As admin_access_read, but without the access keys, so the role `backup` is enough. */
-enum torc_status admin_access_read_users(const struct cluster_map *map,
-                                         struct access_record *record,
-                                         char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+bool admin_access_read_users(const struct cluster_map *map,
+                             struct access_record *record) TORC_MUST_CHECK;
 
 /* Asks one node for the users, and goes on if that is denied. TORC_OK: they have replaced `record`. */
 enum torc_status admin_access_ask_users(struct admin_caller *caller, const char *address,

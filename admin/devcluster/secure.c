@@ -137,18 +137,15 @@ static int admit(struct admin_admission *plan, const struct admin_dev *dev,
 int admin_secure_admit_router(const struct admin_dev *dev)
 {
     static struct admin_target target;
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct admin_admission plan;
     struct access_record record;
     struct cluster_map *map;
-    int code = admin_target_find(&(struct admin_target_options){.dir = dev->dir}, &target);
-    if (code == 0)
-        code = admin_target_map(&target, &map);
+    int code = admin_target_open(&(struct admin_target_options){.dir = dev->dir}, &target, &map);
     if (code != 0)
         return code;
     access_record_init(&record, base_allocator_system());
-    if (admin_access_read(map, &record, text) != TORC_OK)
-        code = admin_fail("the keys and users of the cluster cannot be read: %s", text);
+    if (!admin_access_read(map, &record))
+        code = admin_fail("the keys and users of the cluster cannot be read: " ADMIN_ACCESS_UNREAD);
     admin_admission_init(&plan, &record);
     if (code == 0)
         code = admit(&plan, dev, map);

@@ -258,7 +258,7 @@ static void spread_print(const struct admin_dev *dev, const struct admin_dataset
     struct admin_target_options where = {NULL, dev->dir};
     uint64_t counts[ADMIN_DEV_SHARDS_MAX + 1] = {0};
     struct cluster_map *map;
-    if (admin_target_find(&where, &target) != 0 || admin_target_map(&target, &map) != 0)
+    if (admin_target_open(&where, &target, &map) != 0)
         return;
     for (size_t i = 0; i < dataset->count; i++) {
         uint64_t token = ring_token(dataset->pairs[i].key, map->vnode_bits);
@@ -426,8 +426,7 @@ static struct size size_now(const struct up *up)
     static struct admin_target target;
     const struct admin_target_options where = {NULL, dev->dir};
     struct cluster_map *map;
-    if (up->fresh || admin_target_find(&where, &target) != 0 ||
-        admin_target_map(&target, &map) != 0)
+    if (up->fresh || admin_target_open(&where, &target, &map) != 0)
         return (struct size){dev->node_count, dev->shard_count};
     const struct size size = {map->node_count, map->group_count - 1};
     admin_map_free(map);

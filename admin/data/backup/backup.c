@@ -87,14 +87,13 @@ static bool take_record(void *context, const struct admin_record *record)
 /* Returns the exit status, or TRY_AGAIN with the reason in `failure`. */
 static int copy_users(struct backup *backup)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct access_record record;
     int code = TRY_AGAIN;
     if (backup->view.map.access_version == 0)
         return 0;
     access_record_init(&record, base_allocator_system());
     const struct cluster_map *map = backup->view.status.map;
-    if (map != NULL && admin_access_read_users(map, &record, text) == TORC_OK)
+    if (map != NULL && admin_access_read_users(map, &record))
         code = admin_archive_set_users(&backup->archive, &record) ? 0 : 1;
     else
         ADMIN_STORE(backup->failure, "no node has sent the users");

@@ -111,9 +111,9 @@ static void plan_begin(struct plan *plan)
 
 static int plan_read(struct plan *plan, const struct cluster_map *map)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE] = "no node answers";
-    if (map == NULL || admin_access_read(map, &plan->present, text) != TORC_OK)
-        return admin_fail("the users are not restored: %s", text);
+    if (map == NULL || !admin_access_read(map, &plan->present))
+        return admin_fail("the users are not restored: %s",
+                          map == NULL ? "no node answers" : ADMIN_ACCESS_UNREAD);
     return 0;
 }
 

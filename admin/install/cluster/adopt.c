@@ -83,12 +83,12 @@ static int key_add(const struct adoption *adoption, const struct net_key *half,
 static int record_keep(struct adoption *adoption, uint64_t version)
 {
     static struct admin_access_survey survey;
-    char text[ADMIN_PLACE_TEXT_SIZE], error[NET_KEY_ERROR_SIZE];
+    char error[NET_KEY_ERROR_SIZE];
     bool confirmed = admin_access_await(adoption->map, version, &survey);
     admin_access_survey_fini(&survey);
     adoption->map->access_version = version;
-    if (admin_access_read(adoption->map, &adoption->record, text) != TORC_OK)
-        return admin_fail("%s; run the command again", text);
+    if (!admin_access_read(adoption->map, &adoption->record))
+        return admin_fail(ADMIN_ACCESS_UNREAD "; run the command again");
     struct base_builder bytes = base_builder_empty(base_allocator_system());
     access_record_encode(&adoption->record, &bytes);
     enum torc_status status = net_small_file_make(
@@ -247,9 +247,7 @@ int admin_cluster_adopt_main(int argc, char **argv)
     struct adoption adoption = {.dir = argv[1]};
     adoption.cluster_path = admin_path(adoption.dir, "cluster.yaml");
     adoption.record_path = admin_path(adoption.dir, "adopted");
-    code = admin_target_find(&where, &target);
-    if (code == 0)
-        code = admin_target_map(&target, &adoption.map);
+    code = admin_target_open(&where, &target, &adoption.map);
     if (code != 0)
         return code;
     access_record_init(&adoption.record, base_allocator_system());

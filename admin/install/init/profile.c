@@ -172,10 +172,9 @@ static int admit(const struct admin_profile *profile, const struct cluster_map *
 /* Somebody may have revoked a key, or changed the record before `init` could. */
 static void warn_of_missing_keys(const struct admin_profile *profile, const struct cluster_map *map)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     struct access_record record;
     access_record_init(&record, base_allocator_system());
-    if (admin_access_read(map, &record, text) == TORC_OK && record.version > 0) {
+    if (admin_access_read(map, &record) && record.version > 0) {
         for (int i = 0; i < 2; i++) {
             const struct net_key *key = i == 0 ? &profile->router : &profile->admin;
             if (access_record_find_key(&record, key->bytes) == NULL)
@@ -228,13 +227,11 @@ static void await_map(const struct admin_target *target, uint64_t step_ms)
 /* Somebody may have changed the password since, or restored other users. If no node says, it counts as good. */
 static bool refuses_password(const struct admin_profile *profile, const struct cluster_map *map)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
     const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
     struct access_record record;
     access_record_init(&record, base_allocator_system());
-    const struct access_user *stored = admin_access_read(map, &record, text) == TORC_OK
-                                           ? access_record_find_user(&record, name)
-                                           : NULL;
+    const struct access_user *stored =
+        admin_access_read(map, &record) ? access_record_find_user(&record, name) : NULL;
     struct acl_user *user =
         stored != NULL ? acl_user_new(base_allocator_system(), name, stored->rules) : NULL;
     bool refuses = user != NULL && !acl_user_admits(user, base_bytes_text(profile->password));

@@ -312,6 +312,11 @@ struct admin_change admin_change_index(const struct wire_index *index, bool remo
                  .removes = removes);
 }
 
+struct admin_change admin_change_quota(uint8_t database, uint64_t bytes)
+{
+    return NAMED(SET_QUOTA, SetQuota, set_quota, .database = database, .bytes = bytes);
+}
+
 struct admin_change admin_change_keyspace_events(uint32_t classes)
 {
     return NAMED(SET_KEYSPACE_EVENTS, SetKeyspaceEvents, set_keyspace_events, .classes = classes);

@@ -111,6 +111,7 @@ struct admin_change admin_change_level(uint32_t level, bool of_stored_data);
 struct admin_change admin_change_limits(const struct wire_limits *limits, uint32_t string_size_max);
 struct admin_change admin_change_loading(struct admin_loading loading);
 struct admin_change admin_change_index(const struct wire_index *index, bool removes);
+struct admin_change admin_change_quota(uint8_t database, uint64_t bytes);
 struct admin_change admin_change_keyspace_events(uint32_t classes);
 struct admin_change admin_change_end_history(const struct cluster_map_settings *settings);
 struct admin_change admin_change_config(const struct admin_config_edit *edits, size_t count,

@@ -175,7 +175,16 @@ static const struct admin_router_report *router_read(struct admin_report_memory 
     if (from == NULL || !wire_router_report_fits(from) || row->state >= WIRE_ROUTER_STATE_COUNT ||
         !wire_router_text_fits(row->peer) || !wire_router_text_fits(row->key))
         return NULL;
-    return KEEP(admin_router_report, SAME(id), SAME(zone), SAME(advertise), SAME(listen),
+    const struct admin_user_report *users;
+    LIST(users, users,
+         ((struct admin_user_report){{each->name.data, each->name.len},
+                                     each->clients,
+                                     each->commands,
+                                     each->bytes_in,
+                                     each->bytes_out,
+                                     each->waits}));
+    return KEEP(admin_router_report, SAME(refusal), SAME(unlisted_users), .users = users,
+                .user_count = from->n_users, SAME(id), SAME(zone), SAME(advertise), SAME(listen),
                 SAME(tls_listen), SAME(cluster_address), SAME(host), SAME(version),
                 SAME(shares_port), SAME(stopping), SAME(serves_nothing), SAME(at_cpu_quota),
                 SAME(clients), SAME(throttled_clients), SAME(idle_cpus), SAME(uptime_ms),
@@ -297,9 +306,10 @@ struct admin_node_report *admin_report_decode(const struct base_allocator *alloc
         .level_min = level_of(from->level_min), .level_max = level_of(from->level_max),
         .level = level_of(from->level), .replica_count = from->n_replicas,
         .silent_count = from->n_silent_peers, .counter_count = from->n_counters,
-        .tool_count = from->n_tools, .port_count = from->n_host_ports,
-        .proxied_count = from->n_proxied_nodes, .commit_bucket_count = from->n_commit_counts,
-        .config = config_read(memory, from->config), .libtorc = clients_read(memory, from->libtorc),
+        .tool_count = from->n_tools, .database_count = from->n_databases,
+        .port_count = from->n_host_ports, .proxied_count = from->n_proxied_nodes,
+        .commit_bucket_count = from->n_commit_counts, .config = config_read(memory, from->config),
+        .libtorc = clients_read(memory, from->libtorc),
         .routers = routers_read(memory, from->routers), .pacing = pacing_read(memory, from->pacing),
         .balancer = balancer_read(memory, from->balancer),
         .order = order_read(memory, from->order));
@@ -310,6 +320,8 @@ struct admin_node_report *admin_report_decode(const struct base_allocator *alloc
          ((struct admin_silence){each->node, each->silent_ms, each->unheard_ms}));
     LIST(report->counters, counters, ((struct admin_counter){each->name, each->value}));
     LIST(report->tools, tools, tool_read(each));
+    LIST(report->databases, databases,
+         ((struct admin_database_bytes){each->group, each->bytes, each->n_bytes}));
     report->memory = take(memory, sizeof(*memory));
     *report->memory = *memory;
     return report;

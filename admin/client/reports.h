@@ -91,13 +91,20 @@ struct admin_old_logins { /* OldLogins */
     const char *names, *last_name;
 };
 
+struct admin_user_report { /* UserReport */
+    struct base_bytes name;
+    uint64_t clients, commands, bytes_in, bytes_out;
+    bool waits;
+};
+
 struct admin_router_report { /* RouterReport */
     const char *id, *zone, *advertise, *listen, *tls_listen, *cluster_address, *host, *version;
     bool shares_port, stopping, serves_nothing, at_cpu_quota;
-    uint32_t clients, throttled_clients, idle_cpus;
+    uint32_t clients, throttled_clients, idle_cpus, refusal, unlisted_users;
     uint64_t uptime_ms, commands_per_s, certificate_expiry_s, paced_ms;
     const uint32_t *proxied_nodes;
-    size_t proxied_count, failure_count;
+    const struct admin_user_report *users;
+    size_t proxied_count, failure_count, user_count;
     /* These are NULL if the router sends none. */
     const struct admin_config_report *config;
     const struct admin_client_report *client_report;
@@ -187,6 +194,12 @@ struct admin_order_status { /* OrderStatus */
     bool is_blocked;
 };
 
+struct admin_database_bytes { /* DatabaseBytes */
+    uint32_t group;
+    const uint64_t *bytes;
+    size_t count;
+};
+
 struct admin_node_report { /* StatusReply */
     uint32_t node, incarnation;
     struct wire_id storage;
@@ -212,7 +225,8 @@ struct admin_node_report { /* StatusReply */
     const struct admin_silence *silent_peers;
     const struct admin_counter *counters;
     const struct admin_tool_report *tools;
-    size_t replica_count, silent_count, counter_count, tool_count;
+    const struct admin_database_bytes *databases;
+    size_t replica_count, silent_count, counter_count, tool_count, database_count;
     const uint32_t *host_ports, *proxied_nodes;
     const uint64_t *commit_counts;
     size_t port_count, proxied_count, commit_bucket_count;

@@ -28,6 +28,16 @@ enum wire_router_state {
     WIRE_ROUTER_STATE_COUNT
 };
 
+/* Why a new client of another machine would be refused. The values travel in RouterReport.refusal. */
+enum wire_router_refusal {
+    WIRE_REFUSAL_NONE,
+    WIRE_REFUSAL_FULL,
+    WIRE_REFUSAL_TLS_FULL,
+    WIRE_REFUSAL_CERTIFICATE,
+    WIRE_REFUSAL_NO_PASSWORD,
+    WIRE_REFUSAL_COUNT
+};
+
 /* Returns "serving", "refused", "unreachable" or "stopped". */
 const char *wire_router_state_name(enum wire_router_state state);
 

@@ -21,6 +21,9 @@ struct router_account {
     struct acl_user *
         user; /* It holds a reference. NULL: the user is gone, and the last connection frees the account. */
     uint64_t commands, bytes_in, bytes_out, waits; /* Totals. */
+    struct router_reported {
+        uint64_t commands, bytes_in, bytes_out, waits;
+    } reported; /* The same at the last report to the nodes. */
 
     struct router_share own, *others;
     size_t other_count, other_capacity;

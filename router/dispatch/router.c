@@ -315,9 +315,10 @@ void router_receive(struct router *router, const struct wire_envelope *envelope)
 size_t router_report(struct router *router, Torc__Wire__RouterReport *report)
 {
     Torc__Wire__RouterReport whole = *report;
-    if (router_users_are_stored(router))
-        whole.old_logins = router_logins_report(router);
-    return router_courier_report(router->courier, &whole);
+    if (!router_users_are_stored(router))
+        return router_courier_report(router->courier, &whole);
+    whole.old_logins = router_logins_report(router);
+    return router_shares_report(router, &whole);
 }
 
 /* ---- Looking ---- */

@@ -62,7 +62,7 @@ struct router_clients {
     char unix_address[ADDRESS_SIZE]; /* "PATH:0", as Redis shows both ends of such a connection. */
     uint64_t turn;
     size_t turn_read; /* Bytes read from all clients in this turn. */
-    char trouble[TLS_TEXT_SIZE];
+    char trouble[TLS_TEXT_SIZE + 32];
 };
 
 /* `get` chooses the end of the connection. Empty if the connection has ended already. */
@@ -264,7 +264,7 @@ static struct base_bytes protection_error(const struct client *client, const cha
     return error;
 }
 
-/* Returns the error for a client that must stay out. router_clients_trouble must know each of these causes. */
+/* Returns the error for a client that must stay out. refusal_find must know each of these causes. */
 static struct base_bytes client_open(struct client *client)
 {
     struct router_clients *clients = client->owner;
@@ -359,36 +359,48 @@ static struct base_bytes on_refusal(void *context)
     return router_refuse(clients->router);
 }
 
-#define REFUSES "it refuses new clients: "
-
-static const char *tls_trouble(struct router_clients *clients)
+/* `text` gets the flaw of a certificate. */
+static enum wire_router_refusal refusal_find(const struct router_clients *clients,
+                                             char text[TLS_TEXT_SIZE])
 {
     const struct router_clients_config *config = &clients->config;
-    char text[TLS_TEXT_SIZE];
+    const char *plain = router_clients_port(clients, ROUTER_PORT_PLAIN);
+    if (is_full(clients->count, config->clients_max, false /* is_near */))
+        return WIRE_REFUSAL_FULL;
+    /* If other machines can use a plain port, the load balancer may stand in front of that one. */
+    if (clients->handshakes == NULL || (plain[0] != '\0' && !net_address_is_loopback(plain)))
+        return WIRE_REFUSAL_NONE;
     if (!tls_context_is_usable(router_certificate_context(clients->certificate),
-                               (int64_t)base_clock_read(CLOCK_REALTIME, 1), text)) {
-        (void)snprintf(clients->trouble, sizeof(clients->trouble), REFUSES "%.*s",
-                       (int)(sizeof(text) - sizeof(REFUSES)), text);
-        return clients->trouble;
-    }
+                               (int64_t)base_clock_read(CLOCK_REALTIME, 1), text))
+        return WIRE_REFUSAL_CERTIFICATE;
     if (is_full_for_tls(clients, false /* is_near */))
-        return REFUSES "TLS clients have taken half of clients_size_max";
+        return WIRE_REFUSAL_TLS_FULL;
     return !config->insecure && config->tls.auth_clients == TLS_AUTH_CLIENTS_NO &&
                    !net_address_is_loopback(router_clients_port(clients, ROUTER_PORT_TLS)) &&
                    router_refusal_while_open(clients->router).size > 0
-               ? REFUSES "it knows no password to ask the clients of other machines for"
-               : NULL;
+               ? WIRE_REFUSAL_NO_PASSWORD
+               : WIRE_REFUSAL_NONE;
+}
+
+enum wire_router_refusal router_clients_refusal(const struct router_clients *clients)
+{
+    return refusal_find(clients, (char[TLS_TEXT_SIZE]){""});
 }
 
 const char *router_clients_trouble(struct router_clients *clients)
 {
-    const char *plain = router_clients_port(clients, ROUTER_PORT_PLAIN);
-    if (is_full(clients->count, clients->config.clients_max, false /* is_near */))
-        return REFUSES "its connections have reached clients_max";
-    /* If other machines can use a plain port, the load balancer may stand in front of that one. */
-    return clients->handshakes != NULL && (plain[0] == '\0' || net_address_is_loopback(plain))
-               ? tls_trouble(clients)
-               : NULL;
+    static const char *const causes[WIRE_REFUSAL_COUNT] = {
+        [WIRE_REFUSAL_FULL] = "its connections have reached clients_max",
+        [WIRE_REFUSAL_TLS_FULL] = "TLS clients have taken half of clients_size_max",
+        [WIRE_REFUSAL_NO_PASSWORD] =
+            "it knows no password to ask the clients of other machines for"};
+    char text[TLS_TEXT_SIZE];
+    enum wire_router_refusal refusal = refusal_find(clients, text);
+    if (refusal == WIRE_REFUSAL_NONE)
+        return NULL;
+    (void)snprintf(clients->trouble, sizeof(clients->trouble), "it refuses new clients: %s",
+                   refusal == WIRE_REFUSAL_CERTIFICATE ? text : causes[refusal]);
+    return clients->trouble;
 }
 
 /* ---- Actions ---- */
@@ -665,13 +677,14 @@ size_t router_clients_core_size_max(const struct router_clients *clients)
     return clients->config.clients_size_max - handshakes_size_max(clients);
 }
 
-void router_clients_metrics(struct router_clients *clients, struct monitor_page *page)
+void router_clients_metrics(const struct router_clients *clients, struct monitor_page *page)
 {
     const struct router_certificate *certificate = clients->certificate;
     struct router_handshakes_counts counts = clients->handshakes != NULL
                                                  ? router_handshakes_counts(clients->handshakes)
                                                  : clients->handshake_counts;
-    monitor_page_add(page, MONITOR_refuses_clients, router_clients_trouble(clients) != NULL);
+    monitor_page_add(page, MONITOR_refuses_clients,
+                     router_clients_refusal(clients) != WIRE_REFUSAL_NONE);
     monitor_page_add(page, MONITOR_tls_expiry_timestamp_seconds, router_clients_expiry_s(clients));
     monitor_page_add(page, MONITOR_tls_reload_ok,
                      certificate == NULL || router_certificate_is_fresh(certificate));

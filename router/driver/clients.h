@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "lib/base/status.h"
+#include "lib/wire/routers.h"
 #include "router/router.h"
 #include "router/tls/context.h"
 
@@ -60,10 +61,11 @@ const char *router_clients_port(const struct router_clients *clients, enum route
 uint64_t router_clients_expiry_s(const struct router_clients *clients);
 /* The part of clients_size_max that is left for the core when handshakes have theirs. */
 size_t router_clients_core_size_max(const struct router_clients *clients);
-/* Says why a new client of another machine would be refused, or returns NULL. Valid until the next call. */
+enum wire_router_refusal router_clients_refusal(const struct router_clients *clients);
+/* Says the same in words, or returns NULL. Valid until the next call. */
 const char *router_clients_trouble(struct router_clients *clients);
 /* Adds that, and the metrics of TLS, also if it is off. */
-void router_clients_metrics(struct router_clients *clients, struct monitor_page *page);
+void router_clients_metrics(const struct router_clients *clients, struct monitor_page *page);
 /* Sets the core that gets the clients' bytes. It is borrowed until router_clients_free. */
 void router_clients_set_router(struct router_clients *clients, struct router *router);
 /* Follows a new clients_max of the core. */

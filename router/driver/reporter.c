@@ -127,6 +127,7 @@ size_t router_reporter_send(struct router_reporter *reporter, bool is_stopping, 
     report->uptime_ms = now_ms - reporter->started_ms;
     report->certificate_expiry_s = router_clients_expiry_s(reporter->clients);
     report->stopping = is_stopping;
+    report->refusal = router_clients_refusal(reporter->clients);
     report->client_report = client_report(reporter, now_ms);
     if (reporter->received != received(reporter))
         reporter->unanswered = 0;

@@ -2,7 +2,7 @@
 
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
-#include "admin/client/call.h"
+#include "admin/client/messages.h"
 #include "lib/base/assert.h"
 #include "lib/base/builder.h"
 #include "lib/base/entropy.h"

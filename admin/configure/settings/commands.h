@@ -1,5 +1,5 @@
 /*
- * admin/configure/settings/commands -- `limits`, `index` and `loading end`, and the loading mark of `restore` and `import`.
+ * admin/configure/settings/commands -- `limits`, `index`, `quota` and `loading end`, and the loading mark of `restore` and `import`.
  * They change the map, and the leader of each shard copies the change into its log.
  *
  * The functions return 0, or the exit status after they have printed what is wrong.
@@ -14,6 +14,8 @@ int admin_limits_main(int argc, char **argv);
 int admin_index_add_main(int argc, char **argv);
 int admin_index_list_main(int argc, char **argv);
 int admin_index_remove_main(int argc, char **argv);
+int admin_usage_main(int argc, char **argv);
+int admin_quota_set_main(int argc, char **argv);
 int admin_loading_end_main(int argc, char **argv);
 
 /* Sets or ends the loading mark of this source, as admin_settings_send does. */

@@ -142,7 +142,7 @@ int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *
             code = admin_level_require(
                 users->map->feature_level,
                 acl_text_level_for_previous_release(users->set_texts.items[i].word),
-                "rules on databases");
+                "rules on databases or limits");
         if (code == 0 ? admin_dry_run_stops() : admin_dry_run_has_stopped())
             return change_show(users);
         if (code != 0)

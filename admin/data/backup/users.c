@@ -143,7 +143,7 @@ static int check_level_for_previous_release(const struct access_record *record,
     for (size_t i = 0; i < record->user_count && code == 0; i++)
         code = admin_level_require(map->feature_level,
                                    acl_text_level_for_previous_release(record->users[i].rules),
-                                   "users with rules on databases");
+                                   "users with rules on databases or limits");
     return code;
 }
 

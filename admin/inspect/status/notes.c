@@ -7,6 +7,7 @@
 #include "admin/client/machines.h"
 #include "admin/client/map.h"
 #include "admin/client/pacing.h"
+#include "admin/client/tenants.h"
 #include "admin/inspect/status/order.h"
 #include "admin/inspect/status/rebuilds.h"
 #include "lib/monitor/pacing.h"
@@ -110,10 +111,34 @@ static void level_note(const struct admin_status *status, struct admin_health *h
                           map->feature_level);
 }
 
+/* One team's full database must not keep the operator from restarts and changes, as a problem would. */
+static void quota_notes(const struct admin_status *status, struct admin_health *health)
+{
+    if (status->map == NULL || status->map->quotas.count == 0)
+        return;
+    const struct cluster_quotas *quotas = &status->map->quotas;
+    const struct admin_databases databases = admin_databases_of(status);
+    for (uint32_t i = 0; i < quotas->count; i++) {
+        if (quotas->states[i] != CLUSTER_QUOTA_HAS_ROOM)
+            admin_health_note(health,
+                              "database %u has reached its quota of %s, and refuses more data; "
+                              "delete keys, or raise it with `torc-admin quota set %u SIZE`",
+                              i, admin_bytes(quotas->bytes[i]).text, i);
+        else if (quotas->bytes[i] != 0 &&
+                 databases.bytes[i] >= quotas->bytes[i] - quotas->bytes[i] / 5)
+            admin_health_note(health,
+                              "database %u has %s, and will refuse more data at its quota of %s; "
+                              "`torc-admin usage` shows who writes",
+                              i, admin_bytes(databases.bytes[i]).text,
+                              admin_bytes(quotas->bytes[i]).text);
+    }
+}
+
 void admin_notes_add(const struct admin_status *status, struct admin_health *health)
 {
     pause_note(status, health);
     level_note(status, health);
+    quota_notes(status, health);
     if (status->former_node != 0)
         admin_health_note(
             health,

@@ -105,6 +105,43 @@ static void certificates_judge(const struct admin_machines *machines, uint64_t u
     }
 }
 
+/* certificates_judge tells of an expired certificate. */
+static void refusals_judge(const struct admin_machines *machines, uint64_t unix_ms,
+                           struct admin_health *health)
+{
+    const struct admin_routers *routers = &machines->routers;
+    bool has_open = false;
+    for (size_t i = 0; i < routers->count; i++)
+        has_open |= admin_router_is_ready(&routers->list[i]) &&
+                    routers->list[i].report->refusal == WIRE_REFUSAL_NONE;
+    for (size_t i = 0; i < routers->count; i++) {
+        const struct admin_router *router = &routers->list[i];
+        uint32_t refusal =
+            router->state == WIRE_ROUTER_SERVING ? router->report->refusal : WIRE_REFUSAL_NONE;
+        bool is_full = refusal == WIRE_REFUSAL_FULL || refusal == WIRE_REFUSAL_TLS_FULL;
+        struct admin_about about =
+            about_router(is_full ? ADMIN_ROUTER_FULL : ADMIN_ROUTER_LOCKS_OUT, machines, i);
+        about.is_outage = !has_open;
+        if (is_full)
+            admin_health_add(
+                health, about,
+                "the router at %s refuses new clients, because its %s have reached the limit %s",
+                router->address, admin_counted(router->report->clients, "connection").text,
+                refusal == WIRE_REFUSAL_FULL ? "clients_max"
+                                             : "of half of clients_size_max for TLS");
+        else if (refusal == WIRE_REFUSAL_NO_PASSWORD)
+            admin_health_add(health, about,
+                             "the router at %s refuses the clients of other machines, because the "
+                             "user default has no password",
+                             router->address);
+        else if (refusal == WIRE_REFUSAL_CERTIFICATE && admin_router_expiry_ms(router) > unix_ms)
+            admin_health_add(health, about,
+                             "TLS clients refuse the certificate of the router at %s, which is not "
+                             "valid by that machine's clock",
+                             router->address);
+    }
+}
+
 void admin_routers_judge(const struct admin_status *status, struct admin_health *health)
 {
     struct admin_machines machines;
@@ -114,6 +151,7 @@ void admin_routers_judge(const struct admin_status *status, struct admin_health 
         state_judge(&machines, i, health);
     admin_failures_judge(status, &machines.routers, health);
     certificates_judge(&machines, admin_unix_ms(), health);
+    refusals_judge(&machines, admin_unix_ms(), health);
     if (machines.routers.is_full)
         admin_health_note(health, "more than %d routers serve, and the others are not listed",
                           WIRE_ROUTERS_MAX);

@@ -1,11 +1,16 @@
 /*
  * Exchanges the shares of limited users with the other routers (router/connection/account.h). A message has two words
- * for each user: its name, and its share, which is a u64 for each limit and a u8.
+ * for each user: its name, and its share, which is a u64 for each limit and a u8. The nodes get the use of all users.
  */
+#include <stdlib.h>
+
 #include "lib/access/record.h"
+#include "lib/base/minmax.h"
+#include "lib/wire/routers.h"
 #include "router/command/users/users.h"
 #include "router/connection/account.h"
 #include "router/connection/remote.h"
+#include "router/courier/health.h"
 
 enum {
     MEASURE_US = 250 * 1000,
@@ -71,4 +76,63 @@ void router_shares_take(struct router *router, const struct router_remote *messa
         if (account != NULL && acl_user_is_limited(account->user))
             router_account_take_share(router, account, &share);
     }
+}
+
+/* ---- The report to the nodes ---- */
+
+static Torc__Wire__UserReport use_take(struct router_account *account, uint64_t span_ms)
+{
+    const struct router_reported before = account->reported;
+    Torc__Wire__UserReport use = TORC__WIRE__USER_REPORT__INIT;
+    account->reported = (struct router_reported){account->commands, account->bytes_in,
+                                                 account->bytes_out, account->waits};
+    use.name = (ProtobufCBinaryData){account->user->name.size, account->user->name.data};
+    use.clients = (uint32_t)account->own.used[ACL_CONNECTIONS];
+    use.commands = (account->commands - before.commands) * 1000 / span_ms;
+    use.bytes_in = (account->bytes_in - before.bytes_in) * 1000 / span_ms;
+    use.bytes_out = (account->bytes_out - before.bytes_out) * 1000 / span_ms;
+    use.waits = account->waits != before.waits || account->waiting.count > 0;
+    return use;
+}
+
+/* A command weighs as much as a kilobyte, and as a connection. */
+static uint64_t weight_of(const Torc__Wire__UserReport *use)
+{
+    return (use->commands + use->clients) * 1024 + use->bytes_in + use->bytes_out;
+}
+
+static int use_compare(const void *a, const void *b)
+{
+    const Torc__Wire__UserReport *one = *(Torc__Wire__UserReport *const *)a,
+                                 *other = *(Torc__Wire__UserReport *const *)b;
+    return weight_of(one) != weight_of(other) ? (weight_of(one) > weight_of(other) ? -1 : 1)
+                                              : (one > other) - (one < other);
+}
+
+size_t router_shares_report(struct router *router, Torc__Wire__RouterReport *report)
+{
+    enum { SPAN_MS_MIN = 500, TAG_SIZE = 4, LISTS_SIZE_MAX = 48 * ROUTER_HEALTH_LISTED_MAX + 16 };
+    struct router_users *users = router_users_of(router);
+    uint64_t span_ms = base_max((router->now_us - users->reported_us) / 1000, SPAN_MS_MIN);
+    Torc__Wire__UserReport *uses = base_alloc(router->allocator, users->count * sizeof(*uses));
+    Torc__Wire__UserReport **list =
+        base_alloc(router->allocator, users->count * sizeof(Torc__Wire__UserReport *));
+    size_t size = torc__wire__router_report__get_packed_size(report) + LISTS_SIZE_MAX, count = 0;
+    users->reported_us = router->now_us;
+    for (size_t i = 0; i < users->count; i++) {
+        uses[count] = use_take(users->accounts[i], span_ms);
+        list[count] = &uses[count];
+        count += weight_of(&uses[count]) > 0;
+    }
+    qsort(list, count, sizeof(Torc__Wire__UserReport *), use_compare);
+    for (report->users = list; report->n_users < count; report->n_users++) {
+        size += TAG_SIZE + torc__wire__user_report__get_packed_size(list[report->n_users]);
+        if (size > WIRE_ROUTER_REPORT_SIZE_MAX)
+            break;
+    }
+    report->unlisted_users = (uint32_t)(count - report->n_users);
+    size_t sent = router_courier_report(router->courier, report);
+    base_free(router->allocator, list, users->count * sizeof(Torc__Wire__UserReport *));
+    base_free(router->allocator, uses, users->count * sizeof(*uses));
+    return sent;
 }

@@ -6,7 +6,7 @@
  *     change.c   ACL SETUSER, ACL DELUSER and CONFIG SET requirepass
  *     denials.c  keeps the entries of ACL LOG
  *     logins.c   finds the clients that still use an old password
- *     shares.c   tells the other routers what limited users use
+ *     shares.c   tells the other routers and the nodes what users use
  *     audit.c    hands records to the audit log
  *     lookup.c   finds users and the numbers of commands
  *
@@ -35,6 +35,7 @@ struct router_users {
     struct router_account **accounts; /* One for each. */
     bool are_limited;                 /* Some user has a limit. */
     uint64_t measured_us, shared_us;  /* shares.c */
+    uint64_t reported_us;
     size_t count;
     uint16_t *commands; /* The number in router/acl/command.h for each row of the table. */
     /* By these numbers: the commands that show what a key holds, and those that only tell of it, as STRLEN. */
@@ -106,6 +107,8 @@ Torc__Wire__OldLogins *router_logins_report(struct router *router);
 
 /* Call it after the turn's commands. Returns when the next turn is due. */
 uint64_t router_shares_send(struct router *router);
+/* Sends the report with the users that use most, as router_courier_report does. */
+size_t router_shares_report(struct router *router, Torc__Wire__RouterReport *report);
 void router_shares_take(struct router *router, const struct router_remote *message);
 
 /* ---- audit.c ---- */

@@ -1,0 +1,151 @@
+/* The commands `usage` and `quota set`. */
+#include <stdlib.h>
+
+#include "admin/cli/frame.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/cli/table.h"
+#include "admin/client/level.h"
+#include "admin/client/tenants.h"
+#include "admin/configure/settings/commands.h"
+#include "lib/base/number.h"
+#include "lib/base/units.h"
+
+/* ---- usage ---- */
+
+/* Both fill the table, and return the same as JSON. */
+static json_t *databases_list(const struct admin_databases *databases,
+                              const struct cluster_quotas *quotas, struct admin_table *table)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < BASE_DATABASES_MAX; i++) {
+        bool is_full = quotas->states[i] != CLUSTER_QUOTA_HAS_ROOM;
+        if (i != 0 && databases->bytes[i] == 0 && quotas->bytes[i] == 0)
+            continue;
+        ADMIN_JSON_APPEND(list, "database", i, "bytes", databases->bytes[i], "quota_bytes",
+                          admin_json_number(quotas->bytes[i] != 0, quotas->bytes[i]), "full",
+                          is_full);
+        admin_table_row(table, "%u\t%s\t%s\t%s", i, admin_bytes(databases->bytes[i]).text,
+                        quotas->bytes[i] == 0 ? "none" : admin_bytes(quotas->bytes[i]).text,
+                        is_full ? "full" : "");
+    }
+    return list;
+}
+
+static json_t *users_list(const struct admin_users_use *use, struct admin_table *table)
+{
+    json_t *list = json_array();
+    for (const struct admin_user_report *at = use->list; at < use->list + use->count; at++) {
+        ADMIN_JSON_APPEND(list, "user", admin_json_escaped(at->name), "clients", at->clients,
+                          "commands_per_s", at->commands, "bytes_in_per_s", at->bytes_in,
+                          "bytes_out_per_s", at->bytes_out, "waits", at->waits);
+        admin_table_row(table, "%s\t%s\t%s\t%s\t%s\t%s", admin_escaped(at->name).text,
+                        admin_count(at->clients).text, admin_count(at->commands).text,
+                        admin_bytes(at->bytes_in).text, admin_bytes(at->bytes_out).text,
+                        at->waits ? "at its limit" : "");
+    }
+    return list;
+}
+
+static int usage_show(struct admin_view *view, char **, bool is_json)
+{
+    struct admin_routers routers;
+    admin_routers_join(&view->status, &routers);
+    const struct admin_databases databases = admin_databases_of(&view->status);
+    const struct admin_users_use use = admin_users_use_of(&routers);
+    struct admin_table stored = admin_table(">database\t>stored\t>quota\t?state");
+    struct admin_table used = admin_table("user\t>clients\t>commands/s\t>in/s\t>out/s\t?state");
+    json_t *json = ADMIN_JSON("databases", databases_list(&databases, &view->map.quotas, &stored),
+                              "missing_shards", databases.missing_count, "users",
+                              users_list(&use, &used), "users_left_out", use.is_cut);
+    FILE *out = admin_out();
+    admin_table_print(&stored, out);
+    if (databases.missing_count > 0)
+        fprintf(out, "These sums lack %s: a shard needs a leader, feature level %d, and time to count.\n",
+               admin_counted(databases.missing_count, "shard").text, CLUSTER_LEVEL_SAFE);
+    admin_print(out, "\n%s", use.count > 0 ? "" : "No stored user has a connection. `torc-admin user set` gives each team one.\n");
+    admin_table_print(&used, out);
+    if (use.is_cut)
+        fputs("Routers have left out the users that use least. Their metrics have all.\n", out);
+    if (is_json)
+        admin_json_print(json);
+    else
+        json_decref(json);
+    free(use.list);
+    admin_routers_free(&routers);
+    return 0;
+}
+
+int admin_usage_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin usage [OPTIONS]",
+        "Shows the bytes of each database with its quota, and what the clients of each user use "
+        "in\n"
+        "all routers together (docs/run/tenants.md).\n"
+        "\n"
+        "Fields of --json:\n"
+        "  databases[]     database, bytes, quota_bytes (or null), full (it refuses more data)\n"
+        "  missing_shards  the shards that the sums lack\n"
+        "  users[]         user, clients, commands_per_s, bytes_in_per_s, bytes_out_per_s, and\n"
+        "                  waits (it is over a rate). The most commands come first\n"
+        "  users_left_out  whether those that use least are missing\n",
+        "  torc-admin usage\n", 0, 0};
+    return admin_view_main(&usage,
+                           &(struct admin_view_command){admin_view_open_to_read, usage_show, NULL},
+                           argc, argv);
+}
+
+/* ---- quota set ---- */
+
+static int quota_set(struct admin_view *view, uint8_t database, uint64_t bytes)
+{
+    uint64_t used = admin_databases_of(&view->status).bytes[database];
+    int code = admin_level_require(view->map.feature_level, CLUSTER_LEVEL_SAFE, "quotas");
+    if (code != 0)
+        return code;
+    admin_json_plan(ADMIN_JSON("database", database, "bytes", used, "quota_bytes",
+                               admin_json_number(bytes != 0, bytes)));
+    if (bytes != 0 && used >= bytes)
+        admin_harm(
+            ADMIN_INTERRUPTS_CLIENTS,
+            "Database %u has %s already, so its clients get errors for writes that add data.",
+            database, admin_bytes(used).text);
+    if (!admin_agree("Set the quota?") ||
+        admin_outcome_check(admin_change_send(&view->map, admin_change_quota(database, bytes))) !=
+            0)
+        return 1;
+    fprintf(admin_out(), "Database %u has %s, and %s%s.\n", database, admin_bytes(used).text,
+            bytes == 0 ? "no quota" : "a quota of ", bytes == 0 ? "" : admin_bytes(bytes).text);
+    return 0;
+}
+
+int admin_quota_set_main(int argc, char **argv)
+{
+    static struct admin_view view;
+    static struct admin_target_options where;
+    const struct admin_option options[] = {ADMIN_TARGET_OPTIONS(where)};
+    static const struct admin_usage usage = {
+        "torc-admin quota set DATABASE SIZE [OPTIONS]",
+        "Limits the bytes of a database's keys and values. Once it has so many, commands that add\n"
+        "data get an error, while reads and deletes go on. The size 0 removes the quota.\n"
+        "`torc-admin usage` shows all quotas (docs/run/tenants.md#quotas).\n",
+        "  torc-admin quota set 3 10GiB\n", 2, 2};
+    int64_t database;
+    uint64_t bytes;
+    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, &(size_t){0});
+    if (code >= 0)
+        return code;
+    if (!base_number_read(base_bytes_text(argv[1]), &database) || database < 0 ||
+        database >= BASE_DATABASES_MAX)
+        return admin_refuse("a database has a number from 0 to %d, and not '%s'",
+                            BASE_DATABASES_MAX - 1, argv[1]);
+    const char *flaw = base_units_read((struct base_units_form){.quantity = BASE_BYTES, .bare = 1},
+                                       argv[2], &bytes);
+    if (flaw != NULL)
+        return admin_refuse("the size '%s' %s; write it as in 10GiB", argv[2], flaw);
+    code = admin_view_open(&view, &where);
+    code = code == 0 ? quota_set(&view, (uint8_t)database, bytes) : code;
+    admin_view_close(&view);
+    return code;
+}

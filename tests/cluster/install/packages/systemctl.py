@@ -28,24 +28,25 @@ def assignments(text):
     return dict(line.split("=", 1) for line in text.splitlines() if "=" in line and not line.startswith("#"))
 
 
-def environment_of(unit):
+def environment_of(unit, root):
     variables = dict(word.split("=", 1) for word in shlex.split(unit.get("Environment", "")))
     path = unit.get("EnvironmentFile", "-")
     if not path.startswith("-") or os.path.isfile(path[1:]):
         variables |= assignments(Path(path.lstrip("-")).read_text())
     if "StateDirectory" in unit:
-        variables["STATE_DIRECTORY"] = folder = f"/var/lib/{unit['StateDirectory']}"
+        variables["STATE_DIRECTORY"] = folder = f"{root}/var/lib/{unit['StateDirectory']}"
         os.makedirs(folder, exist_ok=True)
-        shutil.chown(folder, unit["User"])
+        if not root:  # An unpacked tree has no users.
+            shutil.chown(folder, unit["User"])
     return variables
 
 
 def start(unit, socket_path, log, root="", **options):
     """Returns the process when it has reported its start, or has ended. `root` goes before each absolute path."""
     assert unit["Type"] == "notify"
-    variables = environment_of(unit)
+    variables = environment_of(unit, root)
     command = re.sub(r"\$\{?(\w+)}?", lambda name: variables.get(name[1], ""), unit["ExecStart"])
-    words = [f"{root}{word}" if word.startswith("/") else word for word in shlex.split(command)]
+    words = [re.sub(r"^(\w+=)?/", rf"\g<1>{root}/", word) for word in shlex.split(command)]
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notified:
         notified.bind(socket_path)
         os.chmod(socket_path, 0o777)

@@ -190,6 +190,7 @@ def cluster_from_packages(folder):
             start_nodes(machine)
             client = start_router(machine)
             wait_until(lambda: succeeds(client.set, "greeting", "hello"), "the router serves")
+            wait_until((root / "var/lib/torc-router/nodes-1").exists, "the router remembers its nodes")
             write_from_c(machine)
             assert client.mget("greeting", "from") == [b"hello", b"C"]
             check_unusual_starts(machine)

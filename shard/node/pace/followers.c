@@ -9,6 +9,8 @@ enum {
     PROBE_PAUSE_MS = 2700,
     /* One probe in so many lasts a whole period in any case. Only such a probe can show that the rate has fallen. */
     WHOLE_PROBE_SHARE = 8,
+    /* Probes may add this part to a limit. Otherwise writers would fall below it after each long one. */
+    SLACK_SHARE = 8,
 };
 
 static void begin_period(struct shard_followers *followers)
@@ -113,9 +115,10 @@ static struct shard_limit after_excess(struct shard_followers *followers,
                                        struct shard_limit limit)
 {
     uint64_t rate = limit.bytes_per_second, ms = base_min(facts->passed_ms, PROBE_PAUSE_MS);
-    followers->excess_size =
-        base_min(base_excess(followers->excess_size + facts->own_size, rate * ms / 1000),
-                 rate / 2 * PROBE_PAUSE_MS / 1000);
+    followers->excess_size = base_min(base_excess(followers->excess_size + facts->own_size,
+                                                  (rate + rate / SLACK_SHARE) * ms / 1000),
+                                      base_min(rate, followers->rate) / 2 * PROBE_PAUSE_MS / 1000);
+    followers->rate = rate;
     uint64_t left = rate - followers->excess_size * 1000 / PROBE_PAUSE_MS;
     for (uint32_t i = 0; i < facts->live_count; i++) {
         if (facts->live[i].node == limit.node && facts->live[i].share <= rate)

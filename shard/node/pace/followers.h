@@ -47,7 +47,8 @@ struct shard_followers {
     bool is_probing;
     uint32_t probe_count;
     uint64_t pause_ms;    /* The time until the next probe may begin. */
-    uint64_t excess_size; /* The shard has stored so much more than its limit. */
+    uint64_t rate;        /* The limit as of the last update, without probes. 0: none. */
+    uint64_t excess_size; /* The shard has stored so much more than that. */
 };
 
 struct shard_limit shard_followers_update(struct shard_followers *followers,

@@ -28,12 +28,12 @@ static uint64_t run(uint64_t seconds, uint64_t demand)
     return run_steps(seconds * 10, demand);
 }
 
-/* The probes add nothing. The rate returns when the follower has caught up. */
+/* The probes add a little. The rate returns when the follower has caught up. */
 Test(followers, a_slow_log_is_followed)
 {
     (void)run(2, 100 * MB);
     facts.live[1].lag_rate = 60 * MB;
-    cr_assert_eq(run(100, 100 * MB), 60);
+    cr_assert_eq(run(100, 100 * MB), 63);
     facts.live[1].lag_rate = 0;
     cr_assert_eq(run(10, 100 * MB), 100);
 }
@@ -44,7 +44,22 @@ Test(followers, one_follower_costs_at_most_half)
     facts.live[1].share = MB;
     (void)run(10, 2 * MB);
     (void)run(20, 100 * MB);
-    cr_assert_eq(run(100, 100 * MB), 50);
+    cr_assert_eq(run(100, 100 * MB), 53);
+}
+
+/* Each probe also lets a window of writes pass. */
+Test(followers, long_probes_do_not_outrun_a_slow_log)
+{
+    (void)run(2, 100 * MB);
+    facts.live[1].lag_rate = 40 * MB;
+    uint64_t total = 0;
+    for (int i = 0; i < 1000; i++) {
+        bool was_probing = followers.is_probing;
+        (void)run_steps(1, 100 * MB);
+        facts.own_size += was_probing && !followers.is_probing ? 20 * MB : 0;
+        total += facts.own_size;
+    }
+    cr_assert_lt(total / 100, 58 * MB);
 }
 
 Test(followers, a_new_leader_keeps_half_at_once)
@@ -69,7 +84,7 @@ Test(followers, writers_soon_get_half_after_a_light_load)
         followers = (struct shard_followers){0};
         (void)run_steps(steps, 3 * MB);
         cr_assert_geq(run(8, 100 * MB), 35);
-        cr_assert_geq(run(8, 100 * MB), 50);
+        cr_assert_geq(run(8, 100 * MB), 49); /* These seconds may make up for an earlier probe. */
     }
 }
 
@@ -129,8 +144,7 @@ Test(followers, a_follower_with_more_shards_has_a_lower_floor)
     facts.live[1].share = 30 * MB;
     cr_assert_eq(run(100, 90 * MB), 36); /* 30, and 90 for a tenth of the time. */
     facts.live[1].share = MB;
-    cr_assert_eq(run(100, 90 * MB),
-                 16); /* 15, but the pauses make up for at most half of their rate. */
+    cr_assert_eq(run(100, 90 * MB), 19); /* 15, and what the pauses cannot make up for. */
 }
 
 /* Two shards share the disks, and each had all of their 100 MB/s while the other one waited. */

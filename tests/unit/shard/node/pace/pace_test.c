@@ -96,7 +96,7 @@ Test(pace, a_follower_halves_the_rate_until_it_dies)
     struct shard_pacing pacing = shard_node_pacing(trio_node(trio, 1));
     cr_assert(pacing.limit.cause == SHARD_LIMIT_FOLLOWER && pacing.limit.node == 3 &&
               pacing.group == 1);
-    assert_near(pacing.held_ms, 2000);
+    assert_near(pacing.held_ms, 2400);
     trio_kill(trio, 3);
     (void)flood(1, 3);
     assert_near(flood(1, 1), 200);

@@ -189,10 +189,20 @@ static void follow_key(struct router_courier *courier, struct router_request *re
     router_request_postpone(courier, request, courier->now_us + move_pause_us(courier, request));
 }
 
+static void ask_again(struct router_courier *courier, struct router_request *request)
+{
+    router_request_postpone(courier, request,
+                            courier->now_us + (uint64_t)courier->config.probe_ms * 1000);
+}
+
+/* A lane's pause may outlast the time that a write has left to learn its outcome. */
 static void pause_lane(struct router_courier *courier, struct router_request *request)
 {
     courier->counters.busy++;
-    router_lane_pause(courier, request);
+    if (router_request_only_asks(request))
+        ask_again(courier, request);
+    else
+        router_lane_pause(courier, request);
 }
 
 /* Only the shard knows the sizes of elements. Each refusal costs it the limit of work, so the commands
@@ -255,8 +265,7 @@ static void step_take(struct router_courier *courier, struct router_request *req
         router_request_lacks_time(courier, request);
         break;
     case ASK_AGAIN:
-        router_request_postpone(courier, request,
-                                courier->now_us + (uint64_t)courier->config.probe_ms * 1000);
+        ask_again(courier, request);
         break;
     case FOLLOW_KEY:
         follow_key(courier, request);

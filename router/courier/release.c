@@ -17,8 +17,7 @@ static void lane_release(struct router_courier *courier, struct router_lane *lan
 {
     for (struct router_request *first; (first = router_lane_first(lane)) != NULL;) {
         bool has_room =
-            router_lane_lets_pass(courier, lane, first->work) ||
-            (router_request_only_asks(first) && courier->now_us >= lane->pause_until_us);
+            router_lane_lets_pass(courier, lane, first->work) || router_request_only_asks(first);
         struct router_request *next = has_room ? first : router_lane_overtaker(courier, lane);
         if (next == NULL)
             return;

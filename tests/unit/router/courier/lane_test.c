@@ -233,6 +233,21 @@ Test(lane, a_write_with_a_hard_deadline_is_not_given_up_early_if_one_leader_has_
     cr_assert_eq(rig.outcome, ROUTER_ANSWERED);
 }
 
+/* The leader says BUSY until it has applied an entry from after the last time. */
+Test(lane, a_write_that_only_asks_for_its_outcome_does_not_pause_for_longer_and_longer)
+{
+    (void)hard_write_ms();
+    refuse(1, WIRE_NO_ANSWER, 0, 1);
+    cr_assert_eq(sent(3800), 1);
+    for (uint64_t i = 0; i < 10; i++) {
+        refuse(1, WIRE_BUSY, WIRE_BUSY_PACED, 3801 + 51 * i);
+        uint64_t count = sent(50);
+        cr_assert_eq(count + sent(1), 1);
+    }
+    refuse(1, WIRE_TOO_LATE, WIRE_LATE_NEVER_RAN, 4311);
+    cr_assert_neq(rig.outcome, ROUTER_UNKNOWN);
+}
+
 Test(lane, a_write_that_only_asks_for_its_outcome_passes_a_full_window)
 {
     (void)hard_write_ms();

@@ -1,6 +1,8 @@
 #include "admin/client/target.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
@@ -102,6 +104,9 @@ static int target_find(const struct admin_target_options *options, struct admin_
         return 0;
     }
     struct admin_dev dev;
+    if (options->dir == NULL && getenv("TORC_DEV") == NULL && access(".torc", F_OK) != 0)
+        return admin_refuse("no cluster is named: give --profile DIR or --nodes ADDRESSES. There "
+                            "is no cluster in .torc either, which `torc-admin dev up` makes");
     code = admin_dev_need(options->dir == NULL ? ".torc" : options->dir, &dev);
     if (code == 0 && options->dir == NULL)
         code = admin_keys_load(dev.dir);

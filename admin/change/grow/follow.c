@@ -254,7 +254,9 @@ static int leave_running(const struct admin_resize *run,
         admin_text_add(&text, "still waiting: %s", progress->text);
     admin_fail("%s. The cluster continues %s: %s", text.text,
                progress->is_blocked ? "as soon as it can" : "without this command",
-               admin_status_order_hint(&run->order).text);
+               run->is_local && run->order.kind == CLUSTER_ORDER_REMOVE_SHARD
+                   ? "repeat it to wait"
+                   : admin_status_order_hint(&run->order).text);
     return ADMIN_EXIT_BLOCKED;
 }
 

@@ -47,12 +47,38 @@ static int wait_for_leader(struct admin_order *command)
     return 0;
 }
 
+/* The previous release's level stores no order for a removal. "No order is under way" would pass for its end. */
+static int refuse_unordered_work(const struct admin_resize *run)
+{
+    const struct cluster_map *map = &run->command.view.map;
+    if (map->feature_level >= CLUSTER_LEVEL_SAFE || cluster_order_is_under_way(&map->order))
+        return 0;
+    for (uint32_t i = 0; run->asked.kind == CLUSTER_ORDER_REMOVE_SHARD && i < map->group_count;
+         i++) {
+        if (map->groups[i].closing)
+            return admin_fail("shard %u is being removed, and at feature level %u that is no "
+                              "order. `torc-admin shard remove %u` waits for it",
+                              map->groups[i].id, map->feature_level, map->groups[i].id);
+    }
+    for (uint32_t i = 0; run->way->is_single && i < map->node_count; i++) {
+        const uint32_t id = map->nodes[i].id;
+        if (map->nodes[i].state != CLUSTER_NODE_ACTIVE && cluster_map_has_replicas_on(map, id))
+            return admin_fail("node %u gives its replicas up, and at feature level %u that is no "
+                              "order. `torc-admin node remove %u` "
+                              "waits for it, and `torc-admin node drain %u --cancel` stops it",
+                              id, map->feature_level, id, id);
+    }
+    return 0;
+}
+
 static int act(struct admin_resize *run)
 {
     if (!run->watch && !run->cancel)
         return run->way->give(run);
     if (!cluster_order_is_under_way(&run->command.view.map.order) &&
         wait_for_leader(&run->command) != 0)
+        return 1;
+    if (refuse_unordered_work(run) != 0)
         return 1;
     if (run->cancel)
         return admin_resize_cancel(run);

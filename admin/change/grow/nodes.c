@@ -185,7 +185,8 @@ int admin_node_remove_main(int argc, char **argv)
                   "It moves the replicas off NODE, and takes it out of the cluster. No node gets "
                   "its number\n"
                   "again. A dead, drained or empty node needs no order, and is removed beside any "
-                  "other.\n" ADMIN_NODE_HELP NODE_HELP,
+                  "other.\nSo is any node at feature level 23. Then --json has only done and "
+                  "elapsed_ms.\n" ADMIN_NODE_HELP NODE_HELP,
                   "  torc-admin node remove 2 --nodes tcp://10.0.0.1:7380\n"
                   "  torc-admin node remove db5 --dead --yes\n",
                   0, 1}};

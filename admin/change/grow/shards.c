@@ -103,10 +103,12 @@ static int wait_until_serving(struct admin_resize *run, uint32_t shard)
         const struct admin_text lack = admin_shard_lack(&run->command.view.status, shard);
         if (lack.text[0] == '\0')
             return 0;
-        if (!admin_wait_next(&wait))
-            return admin_fail("shard %u: %s. The shard is added, and will serve by itself when "
-                              "nothing prevents it; `torc-admin status` says what is wrong",
-                              shard, lack.text);
+        if (admin_wait_next(&wait))
+            continue;
+        admin_fail("shard %u: %s. The shard is added, and will serve by itself when "
+                   "nothing prevents it; `torc-admin status` says what is wrong",
+                   shard, lack.text);
+        return ADMIN_EXIT_BLOCKED; /* After a failure, a script would add further shards. */
     }
 }
 

@@ -58,12 +58,18 @@ static int usage_show(struct admin_view *view, char **, bool is_json)
     json_t *json = ADMIN_JSON("databases", databases_list(&databases, &view->map.quotas, &stored),
                               "missing_shards", databases.missing_count, "users",
                               users_list(&use, &used), "users_left_out", use.is_cut);
-    FILE *out = admin_out();
+    FILE *out = is_json ? stderr : stdout;
     admin_table_print(&stored, out);
     if (databases.missing_count > 0)
-        fprintf(out, "These sums lack %s: a shard needs a leader, feature level %d, and time to count.\n",
-               admin_counted(databases.missing_count, "shard").text, CLUSTER_LEVEL_SAFE);
-    admin_print(out, "\n%s", use.count > 0 ? "" : "No stored user has a connection. `torc-admin user set` gives each team one.\n");
+        fprintf(
+            out,
+            "These sums lack %s: a shard needs a leader, feature level %d, and time to count.\n",
+            admin_counted(databases.missing_count, "shard").text, CLUSTER_LEVEL_SAFE);
+    admin_print(
+        out, "\n%s",
+        use.count > 0
+            ? ""
+            : "No stored user has a connection. `torc-admin user set` gives each team one.\n");
     admin_table_print(&used, out);
     if (use.is_cut)
         fputs("Routers have left out the users that use least. Their metrics have all.\n", out);

@@ -514,7 +514,24 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
         down_judge(status, node, health);
 }
 
-static void slowness_judge(const struct admin_node_report *report, struct admin_health *health)
+/* Whether each replica of the node has another active node to go to. */
+static bool can_be_drained(const struct cluster_map *map, uint32_t node)
+{
+    uint32_t others = 0;
+    for (uint32_t i = 0; map != NULL && i < map->node_count; i++)
+        others += map->nodes[i].id != node && map->nodes[i].state == CLUSTER_NODE_ACTIVE;
+    for (uint32_t g = 0; map != NULL && g < map->group_count; g++) {
+        const struct cluster_map_group *group = &map->groups[g];
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            if (group->replicas[i].node == node && others < group->replica_count)
+                return false;
+        }
+    }
+    return true;
+}
+
+static void slowness_judge(const struct cluster_map *map, const struct admin_node_report *report,
+                           struct admin_health *health)
 {
     static const struct {
         const char *name, *work, *part;
@@ -528,12 +545,17 @@ static void slowness_judge(const struct admin_node_report *report, struct admin_
     for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
         if (strcmp(report->slow_cause, causes[i].name) != 0)
             continue;
-        admin_health_add(health, admin_about_node(ADMIN_NODE_SLOW, report->node),
-                         "node %u is slow, and lets others lead: %s takes %u ms; " ADMIN_ADVICE
-                         "check %s, or drain the node with `torc-admin node drain %u` "
-                         "(docs/run/repair.md#a-slow-disk-or-link)",
-                         report->node, causes[i].work, report->slow_wait_ms, causes[i].part,
-                         report->node);
+        admin_health_add(
+            health, admin_about_node(ADMIN_NODE_SLOW, report->node),
+            "node %u is slow, and lets others lead: %s takes %u ms; " ADMIN_ADVICE
+            "check %s, or %s (docs/run/repair.md#a-slow-disk-or-link)",
+            report->node, causes[i].work, report->slow_wait_ms, causes[i].part,
+            can_be_drained(map, report->node)
+                ? admin_text("drain the node with `torc-admin node drain %u`", report->node).text
+                : admin_text("put another machine in its place with `torc-admin replace %u --with "
+                             "MACHINE`",
+                             report->node)
+                      .text);
         return;
     }
     admin_health_add(
@@ -598,7 +620,7 @@ static void measures_judge(const struct admin_status *status,
             "run it with a supported version of RocksDB",
             report->node);
     if (report->slow)
-        slowness_judge(report, health);
+        slowness_judge(status->map, report, health);
     if (report->no_time[0] != '\0' && report->uptime_ms <= ADMIN_STARTED_MS)
         admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, report->node),
                          "node %u sets no expiry: %s. " ADMIN_ADVICE

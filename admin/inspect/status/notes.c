@@ -111,6 +111,34 @@ static void level_note(const struct admin_status *status, struct admin_health *h
                           map->feature_level);
 }
 
+/* A plan by size gives a shard few vnodes if one of them has a large key. When that key has gone, the shard stays idle. */
+static void share_note(const struct admin_status *status, struct admin_health *health)
+{
+    const struct cluster_map *map = status->map;
+    uint64_t weights = 0, bytes = 0;
+    if (map == NULL || admin_map_moves_left(map) > 0 || cluster_order_is_under_way(&map->order))
+        return;
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        weights += cluster_map_weight(&map->groups[g]);
+        bytes += admin_status_shard(status, map->groups[g].id).size->bytes;
+    }
+    for (uint32_t g = 1; g < map->group_count && map->balancing.by != CLUSTER_BY_LOAD; g++) {
+        const struct admin_shard shard = admin_status_shard(status, map->groups[g].id);
+        uint64_t weight = cluster_map_weight(shard.group), vnodes = 0;
+        if (!shard.size->knows_bytes || 4 * shard.size->bytes * weights >= bytes * weight)
+            continue;
+        for (uint32_t vnode = 0; vnode < admin_map_vnode_count(map); vnode++)
+            vnodes += map->owners[vnode] == shard.id;
+        if (vnodes > 0 && 4 * vnodes * weights < admin_map_vnode_count(map) * weight) {
+            admin_health_note(health,
+                              "shard %u has less than a quarter of its share of the vnodes and of "
+                              "the data; `torc-admin rebalance` evens that out",
+                              shard.id);
+            return;
+        }
+    }
+}
+
 /* One team's full database must not keep the operator from restarts and changes, as a problem would. */
 static void quota_notes(const struct admin_status *status, struct admin_health *health)
 {
@@ -138,6 +166,7 @@ void admin_notes_add(const struct admin_status *status, struct admin_health *hea
 {
     pause_note(status, health);
     level_note(status, health);
+    share_note(status, health);
     quota_notes(status, health);
     if (status->former_node != 0)
         admin_health_note(

@@ -30,6 +30,7 @@ cc_library(
         "//admin/data/redis",
         "//admin/devcluster",
         "//admin/inspect/hot",
+        "//admin/inspect/largest",
         "//admin/inspect/rehearse",
         "//admin/inspect/report",
         "//admin/inspect/status",

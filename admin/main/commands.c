@@ -21,6 +21,7 @@
 #include "admin/data/redis/commands.h"
 #include "admin/devcluster/dev.h"
 #include "admin/inspect/hot/commands.h"
+#include "admin/inspect/largest/commands.h"
 #include "admin/inspect/rehearse/commands.h"
 #include "admin/inspect/report/commands.h"
 #include "admin/inspect/status/inspect.h"
@@ -91,6 +92,7 @@ const struct admin_main_command admin_main_commands[] = {
     {&inspect, "console", "a web page: ring, nodes, rates, problems, timeline", admin_console_main,
      true, HARMLESS},
     {&inspect, "hot", "the busiest keys and shards", admin_hot_main, true, HARMLESS},
+    {&inspect, "largest", "the largest keys and prefixes", admin_largest_main, true, HARMLESS},
     {&inspect, "usage", "what each database stores, and each user uses", admin_usage_main, true,
      HARMLESS},
     {&inspect, "key", "where a key lives, its type, size, version and expiry", admin_key_main, true,

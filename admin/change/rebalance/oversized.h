@@ -20,7 +20,7 @@ struct admin_name_question {
 };
 
 /* Names one vnode. Leaves `ret_name` alone if no hash tag or key stands out. Returns false if the leader has
- * not answered. Only one thread may call these two. */
+ * not answered. */
 bool admin_vnode_name(const struct admin_status *status, const struct admin_name_question *question,
                       char ret_name[ADMIN_PLAN_NAME_SIZE]);
 

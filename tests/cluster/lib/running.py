@@ -14,8 +14,8 @@ from tests.cluster.lib.waiting import wait_until
 PORT, DIR = int(os.environ["CLUSTER_PORT"]), os.environ["CLUSTER_DIR"]
 
 
-def connect(db=0):
-    return redis.Redis(host="127.0.0.1", port=PORT, db=db, socket_timeout=30)
+def connect(db=0, **options):
+    return redis.Redis(host="127.0.0.1", port=PORT, db=db, socket_timeout=30, **options)
 
 
 def admin(*words, check=True):

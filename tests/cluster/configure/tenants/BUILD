@@ -1,0 +1,7 @@
+load("//tests/cluster:defs.bzl", "torc_python_test")
+
+torc_python_test(
+    name = "tenants_test",
+    script = "tenants.py",
+    with_cluster = True,
+)

@@ -146,8 +146,9 @@ static struct torc_result result_of(const struct wire_op *op, const struct wire_
         result.kind = TORC_RESULT_NUMBER;
         result.number = (int64_t)base_summary_size(base_get_le64(from->bytes.data));
         result.expiry_ms = from->number;
-    } else if (from->kind == WIRE_RESULT_BYTES) {
+    } else if (from->kind == WIRE_RESULT_BYTES || from->kind == WIRE_RESULT_COLLECTION) {
         result.kind = TORC_RESULT_BYTES;
+        result.number = from->kind == WIRE_RESULT_COLLECTION ? WIRE_RESULT_COLLECTION : 0;
         result.expiry_ms = from->number;
         result.bytes.data = *at;
         result.bytes.size = from->bytes.size;

@@ -39,6 +39,7 @@ bool admin_numbers_have(const struct base_builder *numbers, uint64_t number)
 void admin_ledger_init(struct admin_ledger *ledger, bool is_dry)
 {
     *ledger = (struct admin_ledger){.left = json_array(),
+                                    .differences = json_array(),
                                     .settled = base_builder_empty(base_allocator_system()),
                                     .is_dry = is_dry};
 }
@@ -48,6 +49,7 @@ void admin_ledger_fini(struct admin_ledger *ledger)
     if (ledger->log != NULL)
         fclose(ledger->log);
     json_decref(ledger->left);
+    json_decref(ledger->differences);
     base_builder_fini(&ledger->settled);
 }
 
@@ -112,7 +114,8 @@ bool admin_ledger_open(struct admin_ledger *ledger, const char *path, const json
     off_t size = lines_take(ledger, run, key_count);
     if (size < 0)
         return admin_fail_false(
-            "%s is no log of this backup, cluster and --into; give --log a new file", path);
+            "%s is no log of this backup, cluster, --into and --replace; give --log a new file",
+            path);
     if (ftruncate(fd, size) != 0 || fseeko(ledger->log, 0, SEEK_END) != 0)
         return admin_cannot_be(path, "written");
     if (size == 0)
@@ -153,6 +156,14 @@ void admin_ledger_note(struct admin_ledger *ledger, uint64_t number, struct base
     if (ledger->log != NULL)
         line_write(ledger, line);
     json_decref(line);
+}
+
+void admin_ledger_note_difference(struct admin_ledger *ledger, struct base_bytes key,
+                                  const char *text)
+{
+    struct base_key read = base_key_read(key);
+    ADMIN_JSON_APPEND(ledger->differences, "database", read.database, "key",
+                      name_json(router_key_given(read.name)), "text", text);
 }
 
 bool admin_ledger_flush(struct admin_ledger *ledger)

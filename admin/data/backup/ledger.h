@@ -1,5 +1,5 @@
 /*
- * admin/data/backup/ledger -- counts what `restore --missing` has done with each key, and keeps the file of --log.
+ * admin/data/backup/ledger -- counts what `restore --missing` or `--replace` has done with each key, and keeps the file of --log.
  *
  * A key's *number* is its position among the keys of the backup, from 1 on. The log has a line of JSON that names
  * the run, and then one for each key. A later run with the same log skips the keys that were restored or existed,
@@ -17,7 +17,7 @@
 
 enum admin_fate {
     ADMIN_FATE_RESTORED, /* In a dry run: it would be. */
-    ADMIN_FATE_EXISTS,
+    ADMIN_FATE_EXISTS,   /* With --replace: and it is as in the backup. */
     ADMIN_FATE_EXPIRED,
     ADMIN_FATE_TOO_LARGE,
     ADMIN_FATE_BUSY, /* Its long transaction was aborted in every try. */
@@ -36,6 +36,7 @@ enum { ADMIN_LEFT_MAX = 1000 };
 struct admin_ledger {
     uint64_t counts[ADMIN_FATES]; /* These count only this run. */
     json_t *left;                 /* The first keys that are too large or busy, as in the log. */
+    json_t *differences;          /* The first keys that --replace writes. */
     struct base_builder settled; /* The keys that have a fate, or need none after an earlier run. */
     bool is_dry;
     const char *path;
@@ -50,6 +51,8 @@ bool admin_ledger_open(struct admin_ledger *ledger, const char *path, const json
 /* Settles a key, which has the form of lib/base/key.h. */
 void admin_ledger_note(struct admin_ledger *ledger, uint64_t number, struct base_bytes key,
                        enum admin_fate fate);
+void admin_ledger_note_difference(struct admin_ledger *ledger, struct base_bytes key,
+                                  const char *text);
 /* Hands the noted lines to the operating system, so that they outlast a kill of the process. */
 bool admin_ledger_flush(struct admin_ledger *ledger);
 

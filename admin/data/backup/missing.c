@@ -181,6 +181,8 @@ static bool log_open(struct missing *run)
     json_t *name = ADMIN_JSON("backup", admin_text("%016" PRIx64, wish->manifest->checksum).text,
                               "taken", wish->manifest->taken, "cluster", run->cluster, "into",
                               admin_json_number(wish->into != ADMIN_NO_DATABASE, wish->into));
+    if (wish->replaces)
+        ADMIN_JSON_SET(name, "replace", json_true());
     bool good = admin_ledger_open(&run->ledger, wish->log, name, wish->manifest->keys);
     json_decref(name);
     return good;
@@ -194,7 +196,10 @@ static void describe(const struct missing *run, FILE *out)
             admin_count(run->selected).text, admin_count(wish->manifest->keys).text,
             wish->manifest->taken, is_own ? "this cluster" : "ANOTHER cluster, ",
             is_own ? "" : wish->manifest->cluster);
-    admin_harm(ADMIN_DELETES_DATA, "Missing keys come back, also if they were deleted on purpose.");
+    admin_harm(ADMIN_DELETES_DATA, "%s",
+               wish->replaces
+                   ? "These keys lose all writes since then. Keys that were made since then stay."
+                   : "Missing keys come back, also if they were deleted on purpose.");
     if (wish->shift_ms > 0)
         fprintf(out, "They expire %s later than in the backup.\n",
                 admin_duration(wish->shift_ms).text);
@@ -218,11 +223,9 @@ static int prepare(struct missing *run)
                           wish->manifest->keys == 0
                               ? "the backup has no keys. Is it from after the accident?"
                               : "no key of the backup fits --match and --database");
-    if (wish->log != NULL && !log_open(run))
-        return 2;
     describe(run, admin_out());
     admin_settings_print(json_object_get(wish->fields, "settings"), admin_out());
-    return admin_is_dry_run || admin_agree("Restore them?") ? 0 : 1;
+    return 0;
 }
 
 /* ---- Restoring ---- */
@@ -263,18 +266,16 @@ static uint64_t unsettled_count(const struct missing *run)
 static bool fill(struct missing *run)
 {
     const struct admin_missing_wish *wish = run->wish;
-    run->refill = admin_refill_new(run->view, &run->ledger, wish->keys_per_second);
+    run->refill = admin_refill_new(run->view, &run->ledger, wish->keys_per_second, wish->replaces);
     bool good = run->refill != NULL;
-    /* Lets the command unlock a collection, and say what it has done. */
-    admin_interrupt_catch(ADMIN_INTERRUPT_ONCE);
     run->functions_fate = run->functions.size == 0 ? ADMIN_FUNCTIONS_NONE : ADMIN_FUNCTIONS_SKIPPED;
     if (good && takes_functions(run))
         good = admin_refill_functions(run->refill, base_builder_bytes(&run->functions),
                                       &run->functions_fate);
     for (run->pass = 1; good && run->pass <= PASSES_MAX && unsettled_count(run) > 0; run->pass++) {
-        const char *label = admin_is_dry_run ? "comparing"
-                            : run->pass == 1 ? "restoring"
-                                             : "retrying";
+        const char *label = run->ledger.is_dry ? "comparing"
+                            : run->pass == 1   ? "restoring"
+                                               : "retrying";
         run->number = 0;
         good = admin_archive_read(wish->dir, wish->manifest, label, offer_record, run) &&
                admin_refill_flush(run->refill);
@@ -291,6 +292,18 @@ static void count_print(uint64_t count, const char *text)
         admin_print(stdout, "%12s %s\n", admin_count(count).text, text);
 }
 
+static void differences_print(const struct admin_ledger *ledger, FILE *out)
+{
+    const size_t count = json_array_size(ledger->differences);
+    for (size_t i = 0; i < count && i < LEFT_SHOWN_MAX; i++) {
+        const json_t *key = json_array_get(ledger->differences, i);
+        fprintf(out, "\"%s\" in database %lld %s\n", admin_json_get_text(key, "key"),
+                admin_json_get_number(key, "database"), admin_json_get_text(key, "text"));
+    }
+    if (count > LEFT_SHOWN_MAX)
+        fputs("Further keys differ. --dry-run with --log FILE lists all.\n", out);
+}
+
 static void report_text(const struct missing *run)
 {
     static const char *const functions[] = {
@@ -302,10 +315,13 @@ static void report_text(const struct missing *run)
             "The cluster keeps its functions, which differ from the backup's.\n",
     };
     const uint64_t *counts = run->ledger.counts;
+    if (admin_is_dry_run)
+        differences_print(&run->ledger, stdout);
     printf("%12s %s\n", admin_count(counts[ADMIN_FATE_RESTORED]).text,
            admin_is_dry_run ? "would be restored; this dry run has changed nothing" : "restored");
     count_print(run->earlier, "skipped: the log has them from an earlier run");
-    count_print(counts[ADMIN_FATE_EXISTS], "already there, and left alone");
+    count_print(counts[ADMIN_FATE_EXISTS], run->wish->replaces ? "as in the backup, and left alone"
+                                                               : "already there, and left alone");
     count_print(counts[ADMIN_FATE_EXPIRED],
                 run->wish->shift_ms > 0 ? "expired"
                                         : "expired; --shift-expiries would bring them back");
@@ -339,6 +355,8 @@ static void report_json(const struct missing *run, int code)
     ADMIN_JSON_SET(result, "earlier", run->earlier, "not_reached", unsettled_count(run),
                    "functions", functions[run->functions_fate]);
     json_object_set(result, "left", run->ledger.left);
+    if (wish->replaces)
+        json_object_set(result, "differences", run->ledger.differences);
     ADMIN_JSON_SET(result, "error", admin_json_error(code == 1), "exit_status", json_integer(code));
     admin_json_print(result);
 }
@@ -367,6 +385,34 @@ static int conclude(struct missing *run, bool is_complete)
     return code;
 }
 
+/* The operator sees what differs before the question. That takes a dry run of its own. */
+static bool preview(struct missing *run)
+{
+    const struct admin_ledger real = run->ledger;
+    admin_ledger_init(&run->ledger, true /* is_dry */);
+    const bool good = fill(run);
+    differences_print(&run->ledger, admin_out());
+    if (good)
+        fprintf(admin_out(), "%s of them would be written.\n",
+                admin_count(run->ledger.counts[ADMIN_FATE_RESTORED]).text);
+    admin_ledger_fini(&run->ledger);
+    run->ledger = real;
+    return good;
+}
+
+static int agree(struct missing *run)
+{
+    if (run->wish->log != NULL && !log_open(run))
+        return 2;
+    if (run->wish->replaces && !admin_is_dry_run && !admin_has_yes && !preview(run))
+        return 1;
+    if (!admin_is_dry_run && !admin_agree("Restore them?"))
+        return 1;
+    /* Lets the command unlock a collection, and say what it has done. */
+    admin_interrupt_catch(ADMIN_INTERRUPT_ONCE);
+    return 0;
+}
+
 int admin_missing_restore(const struct admin_missing_wish *wish, struct admin_view *view)
 {
     const struct base_allocator *allocator = base_allocator_system();
@@ -377,6 +423,8 @@ int admin_missing_restore(const struct admin_missing_wish *wish, struct admin_vi
     ADMIN_STORE(run->cluster, "%s", admin_id_text(view->map.cluster.bytes, WIRE_ID_SIZE).text);
     admin_ledger_init(&run->ledger, admin_is_dry_run);
     int code = prepare(run);
+    if (code == 0)
+        code = agree(run);
     if (code == 0)
         code = conclude(run, fill(run));
     admin_ledger_fini(&run->ledger);

@@ -1,5 +1,6 @@
 /*
  * admin/data/backup/missing -- `restore --missing`: brings the keys of a backup back that a running cluster lacks.
+ * `restore --replace` also brings back those that have changed.
  */
 #ifndef TORC_ADMIN_DATA_BACKUP_MISSING_H
 #define TORC_ADMIN_DATA_BACKUP_MISSING_H
@@ -18,7 +19,8 @@ struct admin_missing_wish {
     uint64_t taken_ms, shift_ms;
     uint64_t keys_per_second; /* 0: no limit. */
     const char *log;          /* NULL: none. */
-    bool lacks_keys;          /* The backup is a partial copy of a point. */
+    bool replaces;
+    bool lacks_keys; /* The backup is a partial copy of a point. */
 };
 
 /* Returns the exit status. */

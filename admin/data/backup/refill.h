@@ -1,10 +1,10 @@
 /*
- * admin/data/backup/refill -- writes keys that a running cluster lacks. Each key appears whole or not at all, and only
- * if it is absent at that instant.
+ * admin/data/backup/refill -- writes keys into a running cluster. Each key appears whole or not at all, and only
+ * if it is absent at that instant, unless the refill replaces keys.
  *
- * It asks which keys of a batch exist, and sends only the others, each with a condition. A collection of several
- * parts is one long transaction (docs/understand/two-phase-commit.md#long-transactions), whose parts come straight from the backup.
- * Only one request is under way at a time, so the cluster bears no more than one client's load.
+ * It first reads the keys of a batch, and sends only those that are absent, or differ. Several batches take each of these
+ * steps together. A collection of several parts is one long transaction (docs/understand/two-phase-commit.md#long-transactions),
+ * whose parts come straight from the backup.
  *
  * Functions that return false or NULL have printed what is wrong.
  */
@@ -19,7 +19,7 @@ struct admin_refill; /* Opaque. */
 
 /* Borrows view and ledger. Writes nothing if the ledger is dry. `keys_per_second` 0: no limit. */
 struct admin_refill *admin_refill_new(const struct admin_view *view, struct admin_ledger *ledger,
-                                      uint64_t keys_per_second);
+                                      uint64_t keys_per_second, bool replaces);
 /* Drops the keys that wait, and aborts an unfinished collection. NULL is a no-op. */
 void admin_refill_free(struct admin_refill *refill);
 

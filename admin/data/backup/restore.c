@@ -30,7 +30,7 @@
 
 struct restore {
     const char *dir;
-    bool overwrite, keeps_users, shifts, only_missing;
+    bool overwrite, keeps_users, shifts, is_in_place;
     struct admin_backup_users users;
     struct admin_missing_wish wish;
     struct admin_point_wish time;
@@ -106,7 +106,8 @@ static int check_empty(const struct restore *restore, uint64_t count)
     if (count > 0 && must_be_empty && strcmp(cluster.text, manifest->cluster) == 0)
         return admin_fail("this cluster has keys, and the id of the one that the backup is from, "
                           "so nothing was restored. Name a new cluster with --profile or --nodes, "
-                          "or add --overwrite. --missing brings back only the keys that it lacks");
+                          "or add --overwrite. --missing brings back only the keys that it lacks, "
+                          "and --replace chosen keys");
     if (count > 0 && must_be_empty)
         return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
                           "cluster, or add --overwrite to write the backup's keys over them",
@@ -333,21 +334,27 @@ static int restore_missing(struct restore *restore)
     return admin_missing_restore(wish, &restore->view);
 }
 
-static int check_options(const struct restore *restore)
+static int check_options(struct restore *restore)
 {
     const struct admin_missing_wish *wish = &restore->wish;
-    if (restore->only_missing && restore->overwrite)
+    if (wish->replaces && (restore->is_in_place || restore->overwrite))
+        return admin_refuse("give only one of --replace, --missing and --overwrite");
+    if (wish->replaces && wish->patterns.count == 0 && wish->database == ADMIN_NO_DATABASE)
+        return admin_refuse("--replace needs --match or --database, which choose its keys");
+    restore->is_in_place |= wish->replaces;
+    if (restore->is_in_place && restore->overwrite)
         return admin_refuse("--missing keeps the keys that the cluster has, and --overwrite "
                             "replaces them; give only one of them");
-    if (restore->users.replaces && (restore->keeps_users || restore->only_missing))
-        return admin_refuse("--keep-users and --missing keep the users; leave --replace-users out");
+    if (restore->users.replaces && (restore->keeps_users || restore->is_in_place))
+        return admin_refuse(
+            "--keep-users, --missing and --replace keep the users; leave --replace-users out");
     if (wish->into != ADMIN_NO_DATABASE && wish->database == ADMIN_NO_DATABASE)
         return admin_refuse("--into needs --database, which names the database in the backup");
-    if (!restore->only_missing &&
-        (wish->patterns.count > 0 || wish->database != ADMIN_NO_DATABASE || wish->log != NULL ||
-         wish->keys_per_second != 0))
-        return admin_refuse("--match, --database, --log and --throttle need --missing, "
-                            "which also works with an empty cluster");
+    if (!restore->is_in_place && (wish->patterns.count > 0 || wish->database != ADMIN_NO_DATABASE ||
+                                  wish->log != NULL || wish->keys_per_second != 0))
+        return admin_refuse(
+            "--match, --database, --log and --throttle need --missing or --replace, "
+            "which also work with an empty cluster");
     return 0;
 }
 
@@ -367,7 +374,7 @@ static int check_early(struct restore *restore)
 {
     const struct cluster_map *map = &restore->view.map;
     uint64_t count;
-    if (restore->only_missing)
+    if (restore->is_in_place)
         return cluster_map_is_loading(map) ? admin_loading_refuse(map->settings.loading, "restored")
                                            : 0;
     name_source(restore);
@@ -426,7 +433,7 @@ static int run(struct restore *restore, const struct admin_target_options *where
     if (code == 0 && has_time && restore->shifts)
         code = find_shift(restore);
     if (code == 0)
-        code = restore->only_missing ? restore_missing(restore) : restore_all(restore);
+        code = restore->is_in_place ? restore_missing(restore) : restore_all(restore);
     admin_view_close(&restore->view);
     json_decref(restore->wish.fields);
     return code;
@@ -447,6 +454,10 @@ static const struct admin_usage usage = {
     "appears whole. Keys that exist, and the users, stay as they are. The backup's functions\n"
     "come back only if the cluster has none, and not with --match or --database.\n"
     "\n"
+    "--replace does the same for the keys of --match or --database, but also overwrites those "
+    "that\n"
+    "differ from the backup. It shows them before it asks. Keys that the backup lacks stay.\n"
+    "\n"
     "With --at, the backup is first extracted from the archive of a history into a temporary\n"
     "directory. It is of the last complete point at or before TIME: 2026-01-12T14:02:59Z,\n"
     "'2026-01-12 14:02', 14:02:59, '10m ago' or latest. `history list` helps to choose.\n"
@@ -464,11 +475,14 @@ static const struct admin_usage usage = {
     "  selected   the sum of restored, exists, expired, too_large, busy (its transaction was\n"
     "             aborted three times), earlier (skipped for --log) and not_reached\n"
     "  left       the first 1,000 keys that are too_large or busy, as in the file of --log\n"
-    "  functions  none (in the backup), skipped, restored, same or differ\n",
+    "  functions  none (in the backup), skipped, restored, same or differ\n"
+    "With --replace also differences: the first 1,000 keys that it writes, with database, key, "
+    "text\n",
     "  torc-admin restore /backups/monday --nodes tcp://10.0.1.1:7380\n"
     "  torc-admin restore /backups/monday --missing --match 'user:*' --dry-run\n"
     "  torc-admin restore /backups/monday --missing --shift-expiries --log undo.log\n"
-    "  torc-admin restore /archive --at '10m ago' --missing\n",
+    "  torc-admin restore /archive --at '10m ago' --missing\n"
+    "  torc-admin restore /archive --at '10m ago' --replace --match user:42\n",
     1, 1};
 
 int admin_restore_run(int argc, char **argv, const struct admin_point_source *points)
@@ -498,7 +512,9 @@ int admin_restore_run(int argc, char **argv, const struct admin_point_source *po
                           "give each key the time to live that it had in the backup",
                           &restore.shifts),
         ADMIN_FLAG_OPTION("--missing", "only the keys that a running cluster lacks",
-                          &restore.only_missing),
+                          &restore.is_in_place),
+        ADMIN_FLAG_OPTION("--replace", "chosen keys of a running cluster, even if they exist",
+                          &wish->replaces),
         ADMIN_TEXTS_OPTION("--match", "PATTERN",
                            "only keys that match, as in KEYS; may be repeated", &wish->patterns),
         {"--database", ADMIN_OPTION_NUMBER, "N", "only this database of the backup",

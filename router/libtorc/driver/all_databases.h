@@ -19,7 +19,8 @@ enum torc_status libtorc_open(const struct torc_options *options, struct libtorc
                               char *text, struct torc **ret_torc) TORC_MUST_CHECK;
 /* Like torc_request_new, for keys that name their databases (lib/base/key.h). */
 struct torc_request *libtorc_request_new_whole_keys(void);
-/* Appends any valid operation to such a request. The caller keeps the limits of a request. */
+/* Appends any valid operation to such a request. The caller keeps the limits of a request.
+ * The result of a FETCH of a collection has the bundle as its bytes, and the number WIRE_RESULT_COLLECTION. */
 void libtorc_request_add_op(struct torc_request *request, const struct wire_op *op);
 /* Like torc_count. */
 enum torc_status libtorc_count_all_databases(struct torc *torc,

@@ -33,8 +33,8 @@ class Cluster(processes.Cluster):
         client.response_callbacks.clear()
         return client.execute_command
 
-    def begin_restore(self, *words, backup=None):
-        words = ["restore", backup or self.backup, "--missing", "--yes", "--json", *words]
+    def begin_restore(self, *words, backup=None, way="--missing"):
+        words = ["restore", backup or self.backup, way, "--yes", "--json", *words]
         return subprocess.Popen([processes.ADMIN, *map(str, words), "--nodes", ",".join(self.addresses())],
                                 env=self.env, stdout=subprocess.PIPE)
 
@@ -138,6 +138,30 @@ def undoes_flushall(cluster):
     call("FUNCTION", "LOAD", "REPLACE", LIBRARY % 43)
     again = cluster.restore()
     assert (again["restored"], again["functions"], call("FCALL", "answer", 0)) == (0, "differ", 43), again
+
+
+def replaces(cluster):
+    """Follows undoes_flushall, so the kept keys are as in the backup."""
+    call, chosen = cluster.database(), ["--match", "kept:*", "--match", "user:1?"]
+    call("SET", "user:11", "oops")
+    call("SET", "user:12", "x" * 5000)
+    call("DEL", "user:13", "kept:zset")
+    call("PEXPIRE", "user:14", HOUR_MS)
+    call("SET", "user:20", "unchosen")
+    call("SREM", "kept:set", "a")
+    call("SET", "kept:zset", "a string")
+    call("LSET", "kept:long", 7000, element(1))
+    call("SET", "kept:large", "small")
+    preview = cluster.admin("restore", cluster.backup, "--replace", *chosen, expect=1)[1]
+    assert '"user:11" in database 0 is "oops", was "11"' in preview and call("GET", "user:11") == b"oops", preview
+    done = cluster.restore(*chosen, way="--replace")
+    texts = {key["key"]: key["text"] for key in done["differences"]}
+    assert set(texts) == {"user:11", "user:12", "user:13", "user:14", "kept:set", "kept:zset", "kept:long", "kept:large", "kept:hash"}, texts
+    assert (texts["user:13"], texts["user:14"]) == ('is absent, was "13"', "has another expiry"), texts
+    assert done["restored"] == len(texts) and contents(cluster) == cluster.expected
+    assert call("MGET", *(f"user:{i}" for i in range(10, 21))) == [b"%d" % i for i in range(10, 20)] + [b"unchosen"]
+    assert call("PTTL", "user:14") == -1
+    cluster.restore(way="--replace", expect=2)
 
 
 def publishes_nothing(cluster):
@@ -254,7 +278,7 @@ def lost_keys(cluster):
     fill(cluster)
     cluster.expected = contents(cluster)
     cluster.admin("backup", cluster.backup, expect=0)
-    for step in (undoes_flushall, *processes.if_long(publishes_nothing, loses_races), selects, resumes, shifts,
+    for step in (undoes_flushall, replaces, *processes.if_long(publishes_nothing, loses_races), selects, resumes, shifts,
                  *processes.if_long(lists_large_keys, asks_after_swapdb), old_backups):
         step(cluster)
     cluster.admin("verify", expect=0)

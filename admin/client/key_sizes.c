@@ -6,29 +6,13 @@
 #include "lib/base/assert.h"
 #include "ring/token.h"
 
-struct admin_key_page *admin_key_page_new(struct admin_caller *caller,
-                                          const struct admin_status *status, uint32_t shard,
-                                          uint32_t vnode)
-{
-    const uint32_t bits = status->map->vnode_bits;
-    struct admin_key_page *page = malloc(sizeof(*page));
-    TORC_ASSERT(page != NULL);
-    *page = (struct admin_key_page){.caller = caller,
-                                    .address = admin_status_shard(status, shard).leader_address,
-                                    .shard = shard,
-                                    .vnode = vnode,
-                                    .vnode_bits = bits,
-                                    .token = bits == 0 ? 0 : (uint64_t)vnode << (64 - bits)};
-    return page;
-}
-
 void admin_key_page_free(struct admin_key_page *page)
 {
-    free(page->memory);
-    free(page);
+    free(page->keys);
 }
 
-static const char *sizes_ask(struct admin_key_page *page)
+static const char *sizes_ask(struct admin_key_page *page, struct admin_caller *caller,
+                             const char *address)
 {
     struct wire_op stats[ADMIN_KEY_PAGE_MAX];
     for (uint16_t i = 0; i < page->count; i++)
@@ -37,8 +21,7 @@ static const char *sizes_ask(struct admin_key_page *page)
     struct wire_result result;
     size_t cursor = 0;
     const char *problem = admin_read_ask(
-        page->caller, &(struct admin_reading){page->address, page->shard, stats, page->count},
-        &answer);
+        caller, &(struct admin_reading){address, page->shard, stats, page->count}, &answer);
     for (uint16_t i = 0;
          problem == NULL && i < page->count && wire_result_next(&answer, &cursor, &result); i++) {
         if (result.kind != WIRE_RESULT_STAT || result.bytes.size != sizeof(uint64_t))
@@ -49,31 +32,49 @@ static const char *sizes_ask(struct admin_key_page *page)
     return problem;
 }
 
-const char *admin_key_page_next(struct admin_key_page *page, uint64_t wanted)
+static bool has_vnode(const struct admin_key_page *page, uint32_t vnode)
 {
-    struct wire_result result;
-    page->count = 0;
-    const char *problem =
-        admin_read_keys(page->caller, page->address, page->shard, page->token,
-                        wanted < ADMIN_KEY_PAGE_MAX ? wanted : ADMIN_KEY_PAGE_MAX, &result);
-    if (problem != NULL)
-        return problem;
-    page->is_last =
-        result.number <= page->token || ring_vnode(result.number, page->vnode_bits) != page->vnode;
-    page->token = result.number;
+    return page->vnode == ADMIN_ALL_VNODES || page->vnode == vnode;
+}
 
-    /* The next question overwrites the answer. */
-    free(page->memory);
-    page->memory = malloc(result.bytes.size + 1);
-    TORC_ASSERT(page->memory != NULL);
-    if (result.bytes.size > 0)
-        memcpy(page->memory, result.bytes.data, result.bytes.size);
-    const struct base_bytes listed = base_bytes_of(page->memory, result.bytes.size);
+/* Copies the names behind the list, since the next question overwrites the answer. */
+static void keys_take(struct admin_key_page *page, struct base_bytes listed, unsigned vnode_bits)
+{
+    page->keys = realloc(page->keys, ADMIN_KEY_PAGE_MAX * sizeof(*page->keys) + listed.size);
+    TORC_ASSERT(page->keys != NULL);
+    if (listed.size > 0)
+        listed.data = memcpy(page->keys + ADMIN_KEY_PAGE_MAX, listed.data, listed.size);
     struct base_bytes key;
     uint64_t token;
     for (size_t cursor = 0; page->count < ADMIN_KEY_PAGE_MAX &&
                             wire_key_next(listed, &cursor, &token, &key) == TORC_OK &&
-                            ring_vnode(token, page->vnode_bits) == page->vnode;)
-        page->keys[page->count++] = (struct admin_sized_key){key, BASE_TYPE_NONE, 0};
-    return page->count == 0 ? NULL : sizes_ask(page);
+                            has_vnode(page, ring_vnode(token, vnode_bits));)
+        page->keys[page->count++] =
+            (struct admin_sized_key){key, BASE_TYPE_NONE, ring_vnode(token, vnode_bits), 0};
+}
+
+const char *admin_key_page_next(struct admin_key_page *page, struct admin_caller *caller,
+                                const struct admin_status *status)
+{
+    struct wire_result result;
+    page->count = 0;
+    const char *address = admin_status_shard(status, page->shard).leader_address;
+    if (address == NULL)
+        return "it has no leader";
+    const unsigned bits = status->map->vnode_bits;
+    if (page->token == 0 && page->vnode != ADMIN_ALL_VNODES && bits > 0)
+        page->token = (uint64_t)page->vnode << (64 - bits);
+    const char *problem =
+        admin_read_keys(caller, address, page->shard, page->token, ADMIN_KEY_PAGE_MAX, &result);
+    if (problem != NULL)
+        return problem;
+    keys_take(page, result.bytes, bits);
+    if (page->count > 0 && (problem = sizes_ask(page, caller, address)) != NULL) {
+        page->count = 0;
+        return problem;
+    }
+    page->is_last =
+        result.number <= page->token || !has_vnode(page, ring_vnode(result.number, bits));
+    page->token = result.number;
+    return NULL;
 }

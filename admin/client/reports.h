@@ -97,6 +97,12 @@ struct admin_user_report { /* UserReport */
     bool waits;
 };
 
+struct admin_slow_command { /* SlowCommand */
+    struct base_bytes name, argument, address, client_name;
+    uint64_t id, age_ms, took_us;
+    uint32_t word_count, cause, group;
+};
+
 struct admin_router_report { /* RouterReport */
     const char *id, *zone, *advertise, *listen, *tls_listen, *cluster_address, *host, *version;
     bool shares_port, stopping, serves_nothing, at_cpu_quota;
@@ -104,7 +110,8 @@ struct admin_router_report { /* RouterReport */
     uint64_t uptime_ms, commands_per_s, certificate_expiry_s, paced_ms;
     const uint32_t *proxied_nodes;
     const struct admin_user_report *users;
-    size_t proxied_count, failure_count, user_count;
+    const struct admin_slow_command *slow_commands;
+    size_t proxied_count, failure_count, user_count, slow_command_count;
     /* These are NULL if the router sends none. */
     const struct admin_config_report *config;
     const struct admin_client_report *client_report;

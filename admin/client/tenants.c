@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/json.h"
 #include "lib/base/assert.h"
 
 struct admin_databases admin_databases_of(const struct admin_status *status)
@@ -23,6 +24,12 @@ struct admin_databases admin_databases_of(const struct admin_status *status)
     return sums;
 }
 
+struct users_use {                  /* Over all routers that serve. */
+    struct admin_user_report *list; /* The most commands first. The names belong to the status. */
+    size_t count;
+    bool is_cut; /* Some router had no room for the users that use least. */
+};
+
 static int names_compare(const void *a, const void *b)
 {
     return base_bytes_compare(((const struct admin_user_report *)a)->name,
@@ -36,12 +43,12 @@ static int commands_compare(const void *a, const void *b)
                                             : names_compare(a, b);
 }
 
-struct admin_users_use admin_users_use_of(const struct admin_routers *routers)
+static struct users_use users_use_of(const struct admin_routers *routers)
 {
     size_t count = 0;
     for (size_t i = 0; i < routers->count; i++)
         count += routers->list[i].report->user_count;
-    struct admin_users_use use = {.list = calloc(count + 1, sizeof(*use.list))};
+    struct users_use use = {.list = calloc(count + 1, sizeof(*use.list))};
     TORC_ASSERT(use.list != NULL);
     count = 0;
     for (size_t i = 0; i < routers->count; i++) {
@@ -66,4 +73,27 @@ struct admin_users_use admin_users_use_of(const struct admin_routers *routers)
     }
     qsort(use.list, use.count, sizeof(*use.list), commands_compare);
     return use;
+}
+
+json_t *admin_tenants_json(const struct admin_status *status, const struct cluster_quotas *quotas)
+{
+    struct admin_routers routers;
+    admin_routers_join(status, &routers);
+    const struct admin_databases stored = admin_databases_of(status);
+    const struct users_use use = users_use_of(&routers);
+    json_t *databases = json_array(), *users = json_array();
+    for (uint32_t i = 0; i < BASE_DATABASES_MAX; i++) {
+        if (i == 0 || stored.bytes[i] != 0 || quotas->bytes[i] != 0)
+            ADMIN_JSON_APPEND(databases, "database", i, "bytes", stored.bytes[i], "quota_bytes",
+                              admin_json_number(quotas->bytes[i] != 0, quotas->bytes[i]), "full",
+                              json_boolean(quotas->states[i] != CLUSTER_QUOTA_HAS_ROOM));
+    }
+    for (const struct admin_user_report *at = use.list; at < use.list + use.count; at++)
+        ADMIN_JSON_APPEND(users, "user", admin_json_escaped(at->name), "clients", at->clients,
+                          "commands_per_s", at->commands, "bytes_in_per_s", at->bytes_in,
+                          "bytes_out_per_s", at->bytes_out, "waits", at->waits);
+    free(use.list);
+    admin_routers_free(&routers);
+    return ADMIN_JSON("databases", databases, "missing_shards", stored.missing_count, "users",
+                      users, "users_left_out", use.is_cut);
 }

@@ -13,13 +13,7 @@ struct admin_databases {
 
 struct admin_databases admin_databases_of(const struct admin_status *status);
 
-struct admin_users_use { /* Over all routers that serve. */
-    struct admin_user_report
-        *list; /* The most commands first. Free it. The names belong to the status. */
-    size_t count;
-    bool is_cut; /* Some router had no room for the users that use least. */
-};
-
-struct admin_users_use admin_users_use_of(const struct admin_routers *routers);
+/* Returns the object of `usage --json`, which the console shows too. `quotas` are those of the map. */
+json_t *admin_tenants_json(const struct admin_status *status, const struct cluster_quotas *quotas);
 
 #endif /* TORC_ADMIN_CLIENT_TENANTS_H */

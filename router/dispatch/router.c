@@ -13,6 +13,7 @@
 #include "router/command/cluster/port.h"
 #include "router/command/local/local.h"
 #include "router/command/routers/routers.h"
+#include "router/command/slowest.h"
 #include "router/command/users/users.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
@@ -315,6 +316,8 @@ void router_receive(struct router *router, const struct wire_envelope *envelope)
 size_t router_report(struct router *router, Torc__Wire__RouterReport *report)
 {
     Torc__Wire__RouterReport whole = *report;
+    struct router_slowest slowest;
+    router_slowest_report(&router->command_state->slowlog, router->unix_us, &slowest, &whole);
     if (!router_users_are_stored(router))
         return router_courier_report(router->courier, &whole);
     whole.old_logins = router_logins_report(router);

@@ -57,20 +57,24 @@ bool admin_oversized_pick(const struct admin_weighed_key *keys, size_t count, ui
 
 /* The keys of a hash tag lie evenly in their vnode, so the first page shows a large tag. A single large key can be
  * on any page. If no key stands out by load, the tag with the most keys has it. */
-static bool name_find(struct admin_key_page *page, const struct admin_name_question *question,
+static bool name_find(struct admin_key_page *page, struct admin_caller *caller,
+                      const struct admin_status *status, const struct admin_name_question *question,
                       char ret_name[ADMIN_PLAN_NAME_SIZE])
 {
     bool by_load = question->by == CLUSTER_BY_LOAD;
     uint64_t weight_min = by_load ? (question->keys + 1) / 2 : question->bytes / VNODE_PARTS;
+    const char *address = admin_status_shard(status, page->shard).leader_address;
+    if (address == NULL)
+        return false;
     const struct base_bytes hot =
-        by_load ? admin_hot_key(page->caller, page->address, page->vnode) : base_bytes_of(NULL, 0);
+        by_load ? admin_hot_key(caller, address, page->vnode) : base_bytes_of(NULL, 0);
     if (hot.size > 0) {
         name_write(hot, ret_name);
         return true;
     }
     struct admin_weighed_key keys[ADMIN_KEY_PAGE_MAX];
     for (unsigned turn = 0; turn < question->pages_max && !page->is_last; turn++) {
-        if (admin_key_page_next(page, ADMIN_KEY_PAGE_MAX) != NULL)
+        if (admin_key_page_next(page, caller, status) != NULL)
             return false;
         for (size_t i = 0; i < page->count; i++)
             keys[i] = (struct admin_weighed_key){base_key_read(page->keys[i].key).name,
@@ -85,10 +89,9 @@ bool admin_vnode_name(const struct admin_status *status, const struct admin_name
                       char ret_name[ADMIN_PLAN_NAME_SIZE])
 {
     struct admin_caller *caller = admin_caller_new(&status->cluster);
-    struct admin_key_page *page =
-        admin_key_page_new(caller, status, question->shard, question->vnode);
-    bool has_answered = page->address != NULL && name_find(page, question, ret_name);
-    admin_key_page_free(page);
+    struct admin_key_page page = {.shard = question->shard, .vnode = question->vnode};
+    bool has_answered = name_find(&page, caller, status, question, ret_name);
+    admin_key_page_free(&page);
     admin_caller_free(caller);
     return has_answered;
 }

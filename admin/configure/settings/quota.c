@@ -1,6 +1,4 @@
 /* The commands `usage` and `quota set`. */
-#include <stdlib.h>
-
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -13,72 +11,52 @@
 
 /* ---- usage ---- */
 
-/* Both fill the table, and return the same as JSON. */
-static json_t *databases_list(const struct admin_databases *databases,
-                              const struct cluster_quotas *quotas, struct admin_table *table)
+static uint64_t number_of(const json_t *row, const char *name)
 {
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < BASE_DATABASES_MAX; i++) {
-        bool is_full = quotas->states[i] != CLUSTER_QUOTA_HAS_ROOM;
-        if (i != 0 && databases->bytes[i] == 0 && quotas->bytes[i] == 0)
-            continue;
-        ADMIN_JSON_APPEND(list, "database", i, "bytes", databases->bytes[i], "quota_bytes",
-                          admin_json_number(quotas->bytes[i] != 0, quotas->bytes[i]), "full",
-                          is_full);
-        admin_table_row(table, "%u\t%s\t%s\t%s", i, admin_bytes(databases->bytes[i]).text,
-                        quotas->bytes[i] == 0 ? "none" : admin_bytes(quotas->bytes[i]).text,
-                        is_full ? "full" : "");
-    }
-    return list;
+    return (uint64_t)admin_json_get_number(row, name);
 }
 
-static json_t *users_list(const struct admin_users_use *use, struct admin_table *table)
+static void usage_print(const json_t *usage)
 {
-    json_t *list = json_array();
-    for (const struct admin_user_report *at = use->list; at < use->list + use->count; at++) {
-        ADMIN_JSON_APPEND(list, "user", admin_json_escaped(at->name), "clients", at->clients,
-                          "commands_per_s", at->commands, "bytes_in_per_s", at->bytes_in,
-                          "bytes_out_per_s", at->bytes_out, "waits", at->waits);
-        admin_table_row(table, "%s\t%s\t%s\t%s\t%s\t%s", admin_escaped(at->name).text,
-                        admin_count(at->clients).text, admin_count(at->commands).text,
-                        admin_bytes(at->bytes_in).text, admin_bytes(at->bytes_out).text,
-                        at->waits ? "at its limit" : "");
-    }
-    return list;
+    struct admin_table stored = admin_table(">database\t>stored\t>quota\t?state");
+    struct admin_table used = admin_table("user\t>clients\t>commands/s\t>in/s\t>out/s\t?state");
+    const json_t *row;
+    size_t i;
+    json_array_foreach(json_object_get(usage, "databases"), i, row) admin_table_row(
+        &stored, "%lld\t%s\t%s\t%s", admin_json_get_number(row, "database"),
+        admin_bytes(number_of(row, "bytes")).text,
+        number_of(row, "quota_bytes") == 0 ? "none"
+                                           : admin_bytes(number_of(row, "quota_bytes")).text,
+        admin_json_get_truth(row, "full") ? "full" : "");
+    json_array_foreach(json_object_get(usage, "users"), i, row)
+        admin_table_row(&used, "%s\t%s\t%s\t%s\t%s\t%s", admin_json_get_text(row, "user"),
+                        admin_count(number_of(row, "clients")).text,
+                        admin_count(number_of(row, "commands_per_s")).text,
+                        admin_bytes(number_of(row, "bytes_in_per_s")).text,
+                        admin_bytes(number_of(row, "bytes_out_per_s")).text,
+                        admin_json_get_truth(row, "waits") ? "at its limit" : "");
+    admin_table_print(&stored, stdout);
+    if (number_of(usage, "missing_shards") > 0)
+        printf("These sums lack %s: a shard needs a leader, feature level %d, and time to count.\n",
+               admin_counted(number_of(usage, "missing_shards"), "shard").text, CLUSTER_LEVEL_SAFE);
+    admin_print(
+        stdout, "\n%s",
+        used.row_count > 0
+            ? ""
+            : "No stored user has a connection. `torc-admin user set` gives each team one.\n");
+    admin_table_print(&used, stdout);
+    if (admin_json_get_truth(usage, "users_left_out"))
+        puts("Routers have left out the users that use least. Their metrics have all.");
 }
 
 static int usage_show(struct admin_view *view, char **, bool is_json)
 {
-    struct admin_routers routers;
-    admin_routers_join(&view->status, &routers);
-    const struct admin_databases databases = admin_databases_of(&view->status);
-    const struct admin_users_use use = admin_users_use_of(&routers);
-    struct admin_table stored = admin_table(">database\t>stored\t>quota\t?state");
-    struct admin_table used = admin_table("user\t>clients\t>commands/s\t>in/s\t>out/s\t?state");
-    json_t *json = ADMIN_JSON("databases", databases_list(&databases, &view->map.quotas, &stored),
-                              "missing_shards", databases.missing_count, "users",
-                              users_list(&use, &used), "users_left_out", use.is_cut);
-    FILE *out = is_json ? stderr : stdout;
-    admin_table_print(&stored, out);
-    if (databases.missing_count > 0)
-        fprintf(
-            out,
-            "These sums lack %s: a shard needs a leader, feature level %d, and time to count.\n",
-            admin_counted(databases.missing_count, "shard").text, CLUSTER_LEVEL_SAFE);
-    admin_print(
-        out, "\n%s",
-        use.count > 0
-            ? ""
-            : "No stored user has a connection. `torc-admin user set` gives each team one.\n");
-    admin_table_print(&used, out);
-    if (use.is_cut)
-        fputs("Routers have left out the users that use least. Their metrics have all.\n", out);
+    json_t *usage = admin_tenants_json(&view->status, &view->map.quotas);
     if (is_json)
-        admin_json_print(json);
+        admin_json_print(json_incref(usage));
     else
-        json_decref(json);
-    free(use.list);
-    admin_routers_free(&routers);
+        usage_print(usage);
+    json_decref(usage);
     return 0;
 }
 

@@ -1,15 +1,16 @@
 /*
  * admin/inspect/largest/largest -- `largest`. It reads for a fixed time, whatever the size of the cluster.
  *
- * A large key makes its vnode stand out, so the first half of the time goes to the fullest vnodes. But those are no fair
- * sample of the prefixes. So the second half goes to the others in the order of their numbers, which a hash has given to
- * the keys. Only these stand for the keys that stay unread.
+ * A large key makes its vnode stand out, so the fullest vnodes come first, for half of the time at most. But those are no
+ * fair sample of the prefixes. So the shards then take turns to list the other keys, in the order of their hashes. Only
+ * these stand for the keys that stay unread.
  */
 #include <stdlib.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/cli/table.h"
+#include "admin/cli/wait.h"
 #include "admin/client/figures.h"
 #include "admin/client/view.h"
 #include "admin/inspect/largest/commands.h"
@@ -26,82 +27,93 @@ enum {
     DEPTH_MAX = 100
 };
 
+enum { FULLEST_MAX = 64, FAILURES_MAX = 3, RETRY_PAUSE_MS = 200 };
+
 struct survey {
     uint64_t database, time_ms;
     struct admin_view view;
     struct admin_caller *caller;
     struct admin_figures figures;
     struct admin_tally tally;
-    bool *is_skipped; /* By vnode: it has been begun, or its shard has failed. */
+    bool *is_begun;                       /* By vnode: it is among the fullest that were read. */
+    uint8_t failures[CLUSTER_GROUPS_MAX]; /* In a row, in the order of the figures' shards. */
     uint64_t read_keys, sampled_keys;
-    size_t whole_count; /* Vnodes that were read to their end. */
-    bool has_failed;
+    bool is_whole, has_failed;
 };
 
-/* Further questions to a silent leader would use up the time. */
-static void shard_give_up(struct survey *survey, uint32_t shard, const char *problem)
+/* Returns whether the walk has further pages, which can be read. */
+static bool page_read(struct survey *survey, struct admin_key_page *page)
 {
-    admin_print(stderr, "Keys of shard %u are missing: %s\n", shard, problem);
-    survey->has_failed = true;
-    for (size_t i = 0; i < survey->figures.vnode_count; i++)
-        survey->is_skipped[i] |= survey->figures.vnodes[i].shard == shard;
+    const bool is_sampled = page->vnode == ADMIN_ALL_VNODES;
+    uint8_t *failures = &survey->failures[admin_figures_shard(&survey->figures, page->shard) -
+                                          survey->figures.shards];
+    if (page->is_last || *failures == FAILURES_MAX)
+        return false;
+    const char *problem = admin_key_page_next(page, survey->caller, &survey->view.status);
+    *failures = problem == NULL ? 0 : *failures + 1;
+    if (*failures == FAILURES_MAX) {
+        admin_print(stderr, "Keys of shard %u are missing: %s\n", page->shard, problem);
+        survey->has_failed = true;
+    } else if (problem != NULL) {
+        admin_wait_delay(RETRY_PAUSE_MS);
+        admin_view_refresh(&survey->view);
+    }
+    for (const struct admin_sized_key *at = page->keys; at != NULL && at < page->keys + page->count;
+         at++) {
+        if (at->type == BASE_TYPE_NONE || (is_sampled && survey->is_begun[at->vnode]))
+            continue;
+        if (survey->database == BASE_ALL_DATABASES ||
+            survey->database == base_key_read(at->key).database)
+            admin_tally_add(&survey->tally, at, is_sampled);
+        survey->read_keys++;
+        survey->sampled_keys += is_sampled;
+    }
+    return !page->is_last;
 }
 
-static void vnode_read(struct survey *survey, const struct admin_figure *vnode, bool is_sampled,
-                       uint64_t end_ms)
+static void fullest_read(struct survey *survey, uint64_t end_ms)
 {
-    if (survey->is_skipped[vnode->vnode] || admin_now_ms() >= end_ms)
-        return;
-    survey->is_skipped[vnode->vnode] = true;
-    if (vnode->knows_bytes && vnode->usage.keys == 0) {
-        survey->whole_count++;
-        return;
-    }
-    struct admin_key_page *page =
-        admin_key_page_new(survey->caller, &survey->view.status, vnode->shard, vnode->vnode);
-    /* A shard would fill the page from the next vnodes. */
-    const uint64_t wanted = vnode->knows_bytes ? vnode->usage.keys + 1 : ADMIN_KEY_PAGE_MAX;
-    const char *problem = NULL;
-    while (!page->is_last && admin_now_ms() < end_ms &&
-           (problem = admin_key_page_next(page, wanted)) == NULL) {
-        for (const struct admin_sized_key *at = page->keys; at < page->keys + page->count; at++) {
-            if (at->type != BASE_TYPE_NONE && (survey->database == BASE_ALL_DATABASES ||
-                                               survey->database == base_key_read(at->key).database))
-                admin_tally_add(&survey->tally, at, is_sampled);
+    const struct admin_figures *figures = &survey->figures;
+    size_t count;
+    struct admin_figure *fullest = admin_figures_top(figures->vnodes, figures->vnode_count,
+                                                     CLUSTER_BY_SIZE, FULLEST_MAX, &count);
+    for (size_t i = 0; i < count && admin_now_ms() < end_ms; i++) {
+        struct admin_key_page page = {.shard = fullest[i].shard, .vnode = fullest[i].vnode};
+        survey->is_begun[page.vnode] = true;
+        while (page_read(survey, &page) && admin_now_ms() < end_ms) {
         }
-        survey->read_keys += page->count;
-        survey->sampled_keys += is_sampled ? page->count : 0;
+        survey->is_whole &= page.is_last;
+        admin_key_page_free(&page);
     }
-    if (problem != NULL)
-        shard_give_up(survey, vnode->shard, problem);
-    survey->whole_count += problem == NULL && page->is_last;
-    admin_key_page_free(page);
+    free(fullest);
 }
 
-static bool is_whole(const struct survey *survey)
+static void shards_read(struct survey *survey, uint64_t end_ms)
 {
-    return survey->whole_count == survey->figures.vnode_count;
+    static struct admin_key_page pages[CLUSTER_GROUPS_MAX];
+    const size_t count = survey->figures.shard_count;
+    for (size_t i = 0; i < count; i++)
+        pages[i] = (struct admin_key_page){.shard = survey->figures.shards[i].shard,
+                                           .vnode = ADMIN_ALL_VNODES};
+    for (size_t i = 0, idle = 0; idle < count && admin_now_ms() < end_ms; i = (i + 1) % count)
+        idle = page_read(survey, &pages[i]) ? 0 : idle + 1;
+    for (size_t i = 0; i < count; i++) {
+        survey->is_whole &= pages[i].is_last;
+        admin_key_page_free(&pages[i]);
+    }
 }
 
 static void survey_run(struct survey *survey)
 {
-    const struct admin_figures *figures = &survey->figures;
-    const uint64_t began_ms = admin_now_ms(), end_ms = began_ms + survey->time_ms;
-    size_t count;
-    struct admin_figure *fullest = admin_figures_top(figures->vnodes, figures->vnode_count,
-                                                     CLUSTER_BY_SIZE, figures->vnode_count, &count);
-    /* A vnode that was begun in the first half may go on for a quarter more. */
-    for (size_t i = 0; i < count && admin_now_ms() < began_ms + survey->time_ms / 2; i++)
-        vnode_read(survey, &fullest[i], false, end_ms - survey->time_ms / 4);
-    free(fullest);
-    for (size_t i = 0; i < figures->vnode_count; i++)
-        vnode_read(survey, &figures->vnodes[i], true, end_ms);
+    const uint64_t began_ms = admin_now_ms(), key_count = survey->figures.total.keys;
+    survey->is_whole = true;
+    fullest_read(survey, began_ms + survey->time_ms / 2);
+    shards_read(survey, began_ms + survey->time_ms);
     const bool has_unread =
-        !is_whole(survey) && survey->sampled_keys > 0 && figures->total.keys > survey->read_keys;
-    admin_tally_finish(&survey->tally, has_unread
-                                           ? (double)(figures->total.keys - survey->read_keys) /
-                                                 (double)survey->sampled_keys
-                                           : 0);
+        !survey->is_whole && survey->sampled_keys > 0 && key_count > survey->read_keys;
+    admin_tally_finish(&survey->tally, has_unread ? (double)(key_count - survey->read_keys) /
+                                                        (double)survey->sampled_keys
+                                                  : 0);
 }
 
 /* Fills the table, and returns the same as JSON. */
@@ -133,12 +145,12 @@ static void survey_show(const struct survey *survey, bool is_json)
     json_t *json =
         ADMIN_JSON("keys", items_list(tally->keys, tally->key_count, true, &keys), "prefixes",
                    items_list(tally->prefixes, tally->prefix_count, false, &prefixes), "sampled",
-                   json_boolean(!is_whole(survey)), "read_keys", survey->read_keys);
+                   json_boolean(!survey->is_whole), "read_keys", survey->read_keys);
     FILE *out = is_json ? stderr : stdout;
     admin_table_print(&keys, out);
     fputs(tally->key_count == 0 ? "No key was found.\n" : "\n", out);
     admin_table_print(&prefixes, out);
-    if (!is_whole(survey))
+    if (!survey->is_whole)
         fprintf(out,
                 "\nThis is a sample of %s out of %s keys, so the prefixes' figures are estimates, "
                 "and a key may be missing.\n"
@@ -194,11 +206,11 @@ int admin_largest_main(int argc, char **argv)
     admin_figures_ask(&survey.view.status, &survey.view.map, &survey.figures);
     survey.caller = admin_caller_new(&survey.view.map.cluster);
     survey.tally = admin_tally_new((size_t)limit, depth);
-    survey.is_skipped = calloc(survey.figures.vnode_count, sizeof(bool));
-    TORC_ASSERT(survey.is_skipped != NULL);
+    survey.is_begun = calloc(survey.figures.vnode_count, sizeof(bool));
+    TORC_ASSERT(survey.is_begun != NULL);
     survey_run(&survey);
     survey_show(&survey, is_json);
-    free(survey.is_skipped);
+    free(survey.is_begun);
     admin_tally_free(&survey.tally);
     admin_caller_free(survey.caller);
     admin_figures_free(&survey.figures);

@@ -29,6 +29,7 @@ cc_library(
         "//lib/base:uv",
         "//lib/http",
         "//lib/monitor",
+        "//lib/wire:op",
         "//ring/cluster",
     ],
 )

@@ -15,6 +15,8 @@ enum { TEXT_SIZE = 2560, SHARDS_NAMED_MAX = 6 };
 struct step { /* One comparison. */
     struct admin_timeline *timeline;
     json_int_t at_ms;
+    /* When a problem began that this state is the first to show. If no node has answered for a while, that was then. */
+    json_int_t onset_ms;
     const json_t *before, *state;
     json_t
         *drafts; /* New events by their texts, so that all shards with the same news share one. */
@@ -97,7 +99,10 @@ static void events_trim(json_t *events, json_int_t now_ms)
 
 static struct admin_text duration(const struct step *step, json_int_t since_ms)
 {
-    return admin_duration(step->at_ms > since_ms ? (uint64_t)(step->at_ms - since_ms) : 0);
+    /* What the console has found at its start has begun earlier. */
+    return admin_text(
+        "%s%s", since_ms == step->timeline->began_ms ? "more than " : "",
+        admin_duration(step->at_ms > since_ms ? (uint64_t)(step->at_ms - since_ms) : 0).text);
 }
 
 static bool node_answers(const json_t *state, json_int_t id)
@@ -174,7 +179,7 @@ static void problems_compare(struct step *step)
                                                : admin_json_get_number(problem, "shard"));
         const json_t *known = json_object_get(open, key.text);
         ADMIN_JSON_SET(problem, "since_ms",
-                       known ? admin_json_get_number(known, "since_ms") : step->at_ms,
+                       known ? admin_json_get_number(known, "since_ms") : step->onset_ms,
                        "node_answered", node_answers(step->state, node));
         json_object_set(next, key.text, problem);
         if (known == NULL)
@@ -292,8 +297,8 @@ static void leader_compare(struct step *step, const json_t *was, const json_t *s
         /* An election that is under way and a majority that is lost are different news. */
         bool is_lost = running <= voters / 2;
         struct admin_text lost_key = admin_text("%lld lost", admin_json_get_number(shard, "shard"));
-        ADMIN_JSON_SET(leaderless, key.text, since_ms != 0 ? since_ms : step->at_ms, lost_key.text,
-                       is_lost);
+        ADMIN_JSON_SET(leaderless, key.text, since_ms != 0 ? since_ms : step->onset_ms,
+                       lost_key.text, is_lost);
         if (is_lost && !admin_json_get_truth(step->timeline->leaderless, lost_key.text))
             tell(step, (struct sort){"leader", "unavailable"}, shard,
                  "no majority, and so no leader, for " SHARDS ": only %zu of %zu replicas answer%s",
@@ -533,18 +538,29 @@ static void moves_compare(struct step *step)
              admin_json_get_truth(ring, "paused") ? "moves are paused" : "moves are resumed");
 }
 
+static const char *health_reason(const json_t *state)
+{
+    const json_t *shard;
+    if (strcmp(field_text(state, "health"), "degraded") == 0)
+        return "all shards serve, but something is wrong";
+    FIELD_EACH (shard, state, "shards") {
+        if (admin_json_get_number(shard, "leader") == 0 && !admin_json_get_truth(shard, "starts"))
+            return "some or all shards do not serve";
+    }
+    return "all shards have leaders, but clients cannot use some or all of them";
+}
+
 static void health_compare(struct step *step)
 {
     const char *health = field_text(step->state, "health");
     json_int_t *since_ms = &step->timeline->unwell_ms;
     const struct sort sort = {"health", health};
-    if (strcmp(health, field_text(step->before, "health")) == 0)
+    const bool is_healthy = strcmp(health, "healthy") == 0;
+    if (strcmp(health, field_text(step->before, "health")) == 0 && (!is_healthy || *since_ms == 0))
         return;
-    if (strcmp(health, "healthy") != 0) {
+    if (!is_healthy) {
         *since_ms = *since_ms != 0 ? *since_ms : step->at_ms;
-        tell(step, sort, NULL, "the cluster is %s: %s", health,
-             strcmp(health, "degraded") == 0 ? "all shards serve, but something is wrong"
-                                             : "some or all shards do not serve");
+        tell(step, sort, NULL, "the cluster is %s: %s", health, health_reason(step->state));
     } else if (*since_ms != 0) {
         tell(step, sort, NULL, "the cluster is healthy again, after %s",
              duration(step, *since_ms).text);
@@ -575,6 +591,8 @@ static void contact_compare(struct step *step)
     json_int_t *lost_ms = &step->timeline->lost_ms;
     if (step->state == NULL && *lost_ms == 0) {
         *lost_ms = step->at_ms;
+        if (step->timeline->unwell_ms == 0)
+            step->timeline->unwell_ms = step->at_ms;
         tell(step, (struct sort){"console", "unavailable"}, NULL,
              "the console has lost the cluster: no node answers");
     } else if (step->state != NULL && *lost_ms != 0) {
@@ -589,9 +607,16 @@ static void contact_compare(struct step *step)
 void admin_timeline_add(struct admin_timeline *timeline, uint64_t at_ms, const json_t *before,
                         json_t *state)
 {
-    struct step step = {timeline, (json_int_t)at_ms, before, state, json_object()};
+    struct step step = {timeline,
+                        (json_int_t)at_ms,
+                        timeline->lost_ms != 0 ? timeline->lost_ms : (json_int_t)at_ms,
+                        before,
+                        state,
+                        json_object()};
     const char *key;
     json_t *event;
+    if (timeline->began_ms == 0)
+        timeline->began_ms = step.at_ms;
     contact_compare(&step);
     if (state != NULL) { /* Events of one instant come in the order of cause and effect. */
         if (before != NULL)

@@ -18,6 +18,7 @@ struct admin_timeline {
     json_t *problems;     /* Problems that have not ended, by code, node and shard. */
     json_t *leaderless;   /* Since when a shard has had no leader, by its number. */
     json_t *order;        /* The newest one that a state has had, or NULL. */
+    json_int_t began_ms;  /* The time of the first look. */
     json_int_t lost_ms;   /* Since when no node has answered. 0: one does. */
     json_int_t unwell_ms; /* Since when the cluster is not healthy. 0: it is. */
     json_int_t moving_ms; /* Since when vnodes are to move. 0: none is. */

@@ -6,9 +6,11 @@
 #include "admin/cli/report.h"
 #include "admin/client/hot.h"
 #include "admin/client/map.h"
+#include "admin/client/tenants.h"
 #include "admin/client/txns.h"
 #include "admin/services/console/fields.h"
 #include "admin/services/console/series.h"
+#include "admin/services/console/slow.h"
 #include "admin/services/console/state.h"
 #include "admin/services/console/usage.h"
 #include "admin/inspect/status/advice.h"
@@ -104,6 +106,7 @@ int admin_watch_open(struct admin_watch *watch, const struct admin_target_option
 {
     admin_timeline_init(&watch->timeline);
     watch->series = admin_series_new();
+    watch->slow_commands = json_array();
     watch->meter = (struct admin_meter){0};
     watch->state = watch->activity = watch->names = NULL;
     watch->looked_ms = watch->usage_ms = watch->named_ms = watch->slow_looks = 0;
@@ -119,6 +122,7 @@ void admin_watch_close(struct admin_watch *watch)
     admin_timeline_fini(&watch->timeline);
     admin_meter_fini(&watch->meter);
     json_decref(watch->series);
+    json_decref(watch->slow_commands);
     json_decref(watch->state);
     json_decref(watch->activity);
     json_decref(watch->names);
@@ -145,7 +149,9 @@ static void activity_gather(struct admin_watch *watch)
                        : txns_gather(&watch->view, json_object_get(watch->activity, "txns"));
     json_decref(watch->activity);
     watch->activity =
-        ADMIN_JSON("txns", txns, "hot", admin_hot_gather(&watch->view.status, HOT_SHOWN_MAX));
+        ADMIN_JSON("txns", txns, "hot", admin_hot_gather(&watch->view.status, HOT_SHOWN_MAX),
+                   "slow", json_incref(watch->slow_commands), "tenants",
+                   admin_tenants_json(&watch->view.status, &watch->view.map.quotas));
     bool is_slow = admin_now_ms() - began_ms >= ADMIN_STATUS_TIMEOUT_MS;
     watch->slow_looks = is_slow ? watch->slow_looks + 1 : 0;
 }
@@ -181,7 +187,7 @@ static void origins_add(const json_t *before, json_t *state)
     ADMIN_JSON_SET(ring, "came_from", origins);
 }
 
-static void traffic_add(struct admin_watch *watch, json_t *state)
+static void traffic_add(struct admin_watch *watch, json_t *state, uint64_t at_ms)
 {
     struct admin_routers routers;
     size_t count;
@@ -189,6 +195,7 @@ static void traffic_add(struct admin_watch *watch, json_t *state)
     struct admin_client_source *sources =
         admin_client_sources(&watch->view.status, &routers, &count);
     ADMIN_JSON_SET(state, "traffic", admin_meter_look(&watch->meter, sources, count));
+    admin_slow_commands_add(watch->slow_commands, &routers, at_ms);
     free(sources);
     admin_routers_free(&routers);
 }
@@ -202,7 +209,7 @@ char *admin_watch_look(struct admin_watch *watch)
                         ? admin_console_state(&watch->view, at_ms)
                         : NULL;
     if (state != NULL)
-        traffic_add(watch, state);
+        traffic_add(watch, state, at_ms);
     admin_timeline_add(&watch->timeline, events_time(watch, at_ms), watch->state, state);
     admin_series_add(watch->series, at_ms, watch->state, state);
     if (state != NULL) {

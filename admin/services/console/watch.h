@@ -13,6 +13,7 @@ struct admin_watch { /* It is large: keep it in static memory. */
     struct admin_timeline timeline;
     struct admin_meter meter;
     json_t *series;
+    json_t *slow_commands;
     uint64_t looked_ms; /* Unix time at which the last look began. 0: none has. */
     uint64_t usage_ms;  /* The same for the last question for the usage. */
     uint64_t named_ms;  /* The same for the names of the largest vnodes. */

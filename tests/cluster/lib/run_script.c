@@ -27,6 +27,8 @@ int main(int argc, char **argv)
         options.sets[0] = "transaction_size_max=16MiB";
         options.sets[1] = "script_memory_max=16MiB";
     }
+    if (strcmp(argv[argc - 1], "with_users") == 0)
+        options.sets[0] = "insecure=true"; /* The cluster has no keys. */
     cluster_start(&cluster, &options);
     snprintf(port, sizeof(port), "%u", cluster.port);
     setenv("CLUSTER_PORT", port, 1);

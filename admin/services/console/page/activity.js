@@ -1,8 +1,8 @@
-// Hot keys and shards, and the transactions that are under way.
+// Hot keys and shards, slow commands, users and databases, and the transactions that are under way.
 
 import { el, show } from "./dom.js";
-import { UNKNOWN, count, duration, latency } from "./format.js";
-import { keyName, meter, remark, shardColour, shardName, table } from "./parts.js";
+import { UNKNOWN, bytes, clock, count, duration, latency, plural } from "./format.js";
+import { keyName, meter, pill, remark, shardColour, shardName, table } from "./parts.js";
 
 const NAMED_MAX = 6;
 
@@ -63,10 +63,54 @@ function showTxns({ list: txns, count: total, all_asked: allAsked, missing }) {
   ]);
 }
 
-/** @param {import("./types.js").Report} report */
-export function showActivity({ activity }) {
+/**
+ * @param {import("./types.js").SlowCommand[]} commands
+ * @param {import("./types.js").Cluster} cluster
+ */
+function showSlow(commands, { routers }) {
+  const rows = commands.map((slow) => [
+    clock(slow.at_ms),
+    latency(slow.took_us),
+    keyName({ key: `${slow.command} ${slow.argument}`.trim(), cut: slow.words > 2 }),
+    el("span.mono", slow.cause),
+    slow.shard === null ? UNKNOWN : shardName(slow.shard),
+    keyName({ key: `${slow.address} ${slow.name}`.trim(), cut: false }),
+    el("span.mono", list(routers.filter(({ instance }) => instance === slow.instance).map(({ address }) => address))),
+  ]);
+  show("slow", rows.length === 0
+    ? remark("No router has a recent entry in its SLOWLOG.")
+    : table(["Time", "#Took", "Command", "Main cause", "Shard", "Client", "Router"], rows));
+}
+
+/** @param {import("./types.js").Tenants} tenants */
+function showTenants({ users, databases, missing_shards: missing, users_left_out: isCut }) {
+  const userRows = users.map((use) => [
+    [keyName({ key: use.user, cut: false }), use.waits ? pill("paced", "at its limit") : null],
+    count(use.clients), count(use.commands_per_s), bytes(use.bytes_in_per_s), bytes(use.bytes_out_per_s),
+  ]);
+  show("users", [
+    users.length === 0 ? remark("No stored user has a connection.")
+      : table(["User", "#Clients", "#Commands/s", "#In/s", "#Out/s"], userRows),
+    isCut ? remark("The users that use least are left out.") : null,
+  ]);
+  const rows = databases.map((one) => [
+    [`${one.database} `, one.full ? pill("degraded", "full") : null], bytes(one.bytes), bytes(one.quota_bytes),
+  ]);
+  show("databases", [
+    table(["Database", "#Stored", "#Quota"], rows),
+    missing === 0 ? null : remark(`These sums lack ${plural(missing, "shard")}.`),
+  ]);
+}
+
+/**
+ * @param {import("./types.js").Report} report
+ * @param {import("./types.js").Cluster} cluster
+ */
+export function showActivity({ activity }, cluster) {
   if (activity === null) return;
   showHot(activity.hot);
+  showSlow(activity.slow, cluster);
+  showTenants(activity.tenants);
   if (activity.txns === null) show("txns", remark("No node that answers has the cluster map."));
   else showTxns(activity.txns);
 }

@@ -50,7 +50,7 @@ export function clientTiles(series, { clients }) {
   const span = `in ${duration(Math.max(...recent.map((figures) => figures.span_ms)))}`;
   return [
     tile("Commands per second", perS.length === 0 ? UNKNOWN : count(sum(perS, Number))),
-    tile("Client latency, p99", p99s.length === 0 ? UNKNOWN : latency(Math.max(...p99s))),
+    tile("Client latency, p99", p99s.length === 0 ? UNKNOWN : latency(Math.max(...p99s)), "in the last second"),
     recent.length === 0 ? tile("Failed commands", UNKNOWN) : tile("Failed commands", count(failed), span, failed > 0 ? "unavailable" : ""),
   ];
 }

@@ -69,6 +69,7 @@ function render() {
   document.title = `torc: ${raised ? raised.word : health}`;
   document.body.classList.toggle("stale", raised !== null);
   byId("main").hidden = cluster === null;
+  if (byId(page).hidden) scrollTo(0, 0);
   for (const id of PAGES.keys()) byId(id).hidden = id !== page;
   if (report === null || cluster === null) return;
   show("cluster", el("span", `cluster ${cluster.id.slice(0, 8)}`, { title: cluster.id }));

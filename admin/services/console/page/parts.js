@@ -40,9 +40,19 @@ export function isAtRisk(shard) {
   return shard.redundancy === "none" && !isDown(shard);
 }
 
+/**
+ * Returns the characters of a run of escaped bytes. It keeps the escapes of those that are invisible, or no UTF-8.
+ * @param {string} escapes
+ */
+function characters(escapes) {
+  const bytes = Uint8Array.from(escapes.split("\\x").slice(1), (hex) => parseInt(hex, 16));
+  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+  return /[\p{C}\p{Z}\ufffd]/u.test(text) ? escapes : text;
+}
+
 /** @param {{key: string, cut: boolean}} named Clients choose these names, so they must stay text. */
 export function keyName({ key, cut }) {
-  return el("code.key", cut ? `${key}…` : key);
+  return el("code.key", key.replace(/(\\x[89a-f][0-9a-f])+/g, characters) + (cut ? "…" : ""));
 }
 
 /**

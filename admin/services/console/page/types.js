@@ -7,7 +7,7 @@
  * @property {number} usage_ms When the nodes were last asked for the Usage. 0: never.
  * @property {number} lost_ms Since when no node has answered. 0: one does.
  * @property {Cluster | null} cluster The last state in which a node has answered.
- * @property {{hot: Hot, txns: Txns | null} | null} activity
+ * @property {{hot: Hot, txns: Txns | null, slow: SlowCommand[], tenants: Tenants} | null} activity
  * @property {Series} series
  * @property {TimelineEvent[]} events The oldest first.
  */
@@ -46,6 +46,29 @@
  * @property {number | null} point_ms
  * @property {number | null} lag_ms
  * @property {number | null} vnodes_missing
+ */
+
+/**
+ * @typedef {object} SlowCommand Made by slow.c.
+ * @property {number} at_ms
+ * @property {number} took_us
+ * @property {string} command
+ * @property {string} argument The first one.
+ * @property {number} words
+ * @property {string} address That of the client.
+ * @property {string} name The client's name.
+ * @property {string} instance That of the router.
+ * @property {string} cause
+ * @property {number | null} shard
+ */
+
+/**
+ * @typedef {object} Tenants As in `torc-admin usage --json`.
+ * @property {{database: number, bytes: number, quota_bytes: number | null, full: boolean}[]} databases
+ * @property {number} missing_shards
+ * @property {{user: string, clients: number, commands_per_s: number, bytes_in_per_s: number,
+ *   bytes_out_per_s: number, waits: boolean}[]} users
+ * @property {boolean} users_left_out
  */
 
 /**

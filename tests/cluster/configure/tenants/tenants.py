@@ -43,7 +43,7 @@ assert "This is a sample" in admin("largest", "--time", "1ms").stdout
 
 # ---- A quota
 admin("quota", "set", "3", "2MiB", "--yes")
-wait_until(lambda: "database 3 has reached its quota of 2 MiB" in (error_of(lambda: shop.set("more", 1)) or ""), "the quota holds", 30)
+wait_until(lambda: "database 3 has reached its quota of 2.0 MiB" in (error_of(lambda: shop.set("more", 1)) or ""), "the quota holds", 30)
 assert stored(3)["full"] and shop.get("cart:1") and plain.set("other", 1)
 assert "quota" in admin("status").stdout
 shop.delete(*(f"cart:{i}" for i in range(4000)))

@@ -117,9 +117,14 @@ def clients_are_measured(cluster, page):
     page.wait_for("#commit-chart", r"mean\W*[\d.]+ m?s")
 
 
-def keys_stay_text(page):
+def keys_stay_text(cluster, page):
     page.open("activity")
     wait_until(lambda: set(KEYS.values()) <= set(page.text("#hot-keys .key").split("\n")), "the hot keys are shown")
+    client = cluster.client()
+    client.client_setname("<i>report</i>")
+    client.eval("local n = 0 while n < 3e7 do n = n + 1 end --größe", 0)
+    page.wait_for("#slow", r"EVAL local n = 0 .*--größe….*<i>report</i>")
+    page.wait_for("#databases", r"Quota\s+0\s+[\d.]+ (Ki|Mi)?B")
     assert page.run("return document.querySelectorAll('main img, .key *').length") == 0
     page.keep_picture("activity")
 
@@ -318,7 +323,7 @@ def incident(cluster):
         page.wait_for("#health", "healthy")
         strangers_are_refused(address, token)
         clients_are_measured(cluster, page)
-        keys_stay_text(page)
+        keys_stay_text(cluster, page)
         vnodes_travel(cluster, page)
         if IS_LONG:
             keys_alone_tell_why_a_vnode_moved(cluster, page)

@@ -4,6 +4,5 @@ torc_unit_test(
     name = "tally_test",
     deps = [
         "//admin/inspect/largest",
-        "//lib/base",
     ],
 )

@@ -11,7 +11,7 @@ static void add(struct admin_tally *tally, uint8_t database, const char *name, u
     uint8_t key[400];
     admin_tally_add(tally,
                     &(struct admin_sized_key){base_key_write(key, database, base_bytes_text(name)),
-                                              BASE_TYPE_STRING, size},
+                                              BASE_TYPE_STRING, 0, size},
                     is_sampled);
 }
 

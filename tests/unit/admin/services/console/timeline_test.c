@@ -295,7 +295,8 @@ Test(timeline, a_problem_that_cannot_be_seen_has_not_ended, .fini = end)
     json_array_remove(json_object_get(state, "problems"), 0);
     json_object_set_new(state, "problems_left_out", json_integer(1));
     json_object_set_new(item("nodes", 2), "answers", json_false());
-    look("The console reaches the cluster again, after 20 s\n");
+    look("The console reaches the cluster again, after 20 s\nThe cluster is healthy again, after "
+         "20 s\n");
     json_object_set_new(state, "problems_left_out", json_integer(0));
     look("Ended after 40 s: node 2, shard 8: it is being built\n");
     json_object_set_new(item("nodes", 2), "answers", json_true());
@@ -315,4 +316,32 @@ Test(timeline, routine_events_make_room_first_and_all_go_after_an_hour, .fini = 
     now_ms += ADMIN_CONSOLE_KEPT_MS;
     look(NULL);
     cr_assert_eq(json_array_size(timeline.events), 0);
+}
+
+Test(timeline, an_incident_begins_when_the_last_node_falls_silent, .fini = end)
+{
+    begin(1);
+    look_at(NULL, NULL);
+    look_at(NULL, "");
+    node_kill(3);
+    json_object_set_new(state, "health", json_string("degraded"));
+    look(NULL);
+    json_array_clear(json_object_get(state, "problems"));
+    json_object_set_new(item("nodes", 2), "answers", json_true());
+    json_object_set_new(state, "health", json_string("healthy"));
+    look("Node 3 answers again, after 30 s\nThe cluster is healthy again, after 30 s\n");
+}
+
+Test(timeline, it_does_not_know_how_old_the_first_incident_is, .fini = end)
+{
+    begin(1);
+    admin_timeline_fini(&timeline);
+    admin_timeline_init(&timeline);
+    json_decref(before);
+    before = NULL;
+    json_object_set_new(state, "health", json_string("unavailable"));
+    look("The console has begun to watch\nThe cluster is unavailable: all shards have leaders, but "
+         "clients cannot use some or all of them\n");
+    json_object_set_new(state, "health", json_string("healthy"));
+    look("The cluster is healthy again, after more than 10 s\n");
 }

@@ -183,7 +183,7 @@ static inline void router_replica_take_credit(struct router_replica *replica, ui
 enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
 
 enum router_queue {
-    ROUTER_QUEUE_LIGHT, /* Light requests that were sent before, and writes that only ask for their outcome. */
+    ROUTER_QUEUE_LIGHT, /* Light requests that were sent before, and writes that seek their outcome. */
     ROUTER_QUEUE_SENT_BEFORE,
     ROUTER_QUEUE_LARGE,
     ROUTER_QUEUE_SMALL,
@@ -292,11 +292,13 @@ static inline bool router_request_is_held_back(const struct router_request *requ
     return lane != NULL && (lane->window.full_us > began_us || lane->pause_until_us > began_us);
 }
 
-/* No copy of such a write can run any more. The leader needs no entry to tell its outcome, so it needs no room. */
-static inline bool router_request_only_asks(const struct router_request *request)
+/* Such a write waits in no lane, since its outcome would stay unknown. After its last time it needs no entry, and so no
+ * room. One with a hard deadline must not wait even before that: a lane may not move during all the time that it has saved. */
+static inline bool router_request_seeks_outcome(const struct router_request *request)
 {
     return request->in_doubt && request->writes &&
-           base_get_le64(request->bytes.data + ROUTER_LAST_TIME_AT) < request->group->clock;
+           (request->saves_time ||
+            base_get_le64(request->bytes.data + ROUTER_LAST_TIME_AT) < request->group->stamp);
 }
 
 /* ---- The whole ---- */

@@ -309,7 +309,7 @@ void router_lane_add(struct router_courier *courier, struct router_lane *lane,
     if (has_passed ||
         (!is_late && lane->queued_work == 0 && !(is_light && lane->group->has_full_lane) &&
          router_lane_lets_pass(courier, lane, request->work)) ||
-        holds_keys(courier, request) || router_request_only_asks(request)) {
+        holds_keys(courier, request) || router_request_seeks_outcome(request)) {
         router_lane_pass(courier, request);
     } else if (is_light) {
         router_lane_bypass(courier, request);

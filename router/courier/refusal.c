@@ -199,10 +199,9 @@ static void ask_again(struct router_courier *courier, struct router_request *req
 static void pause_lane(struct router_courier *courier, struct router_request *request)
 {
     courier->counters.busy++;
-    if (router_request_only_asks(request))
+    router_lane_pause(courier, request);
+    if (router_request_seeks_outcome(request))
         ask_again(courier, request);
-    else
-        router_lane_pause(courier, request);
 }
 
 /* Only the shard knows the sizes of elements. Each refusal costs it the limit of work, so the commands

@@ -16,8 +16,8 @@ static bool has_outgrown(const struct router_request *request)
 static void lane_release(struct router_courier *courier, struct router_lane *lane)
 {
     for (struct router_request *first; (first = router_lane_first(lane)) != NULL;) {
-        bool has_room =
-            router_lane_lets_pass(courier, lane, first->work) || router_request_only_asks(first);
+        bool has_room = router_lane_lets_pass(courier, lane, first->work) ||
+                        router_request_seeks_outcome(first);
         struct router_request *next = has_room ? first : router_lane_overtaker(courier, lane);
         if (next == NULL)
             return;

@@ -79,7 +79,7 @@ router_request_enter(struct router_courier *courier, struct router_request *requ
         router_request_list_append(&courier->unrouted, request);
     } else if (state == ROUTER_REQUEST_THROTTLED) {
         if (request->sent_node != 0)
-            request->queue = request->is_light || router_request_only_asks(request)
+            request->queue = request->is_light || router_request_seeks_outcome(request)
                                  ? ROUTER_QUEUE_LIGHT
                                  : ROUTER_QUEUE_SENT_BEFORE;
         else

@@ -190,7 +190,9 @@ static void refuse(uint64_t number, enum wire_answer_status status, uint64_t det
 {
     uint8_t bytes[WIRE_ANSWER_HEADER_SIZE];
     Torc__Wire__Reply reply = rig_reply(1);
-    reply.clock = reply.stamp += base_hlc_from_ms(after_ms);
+    reply.stamp += base_hlc_from_ms(after_ms);
+    if (status != WIRE_BUSY) /* A busy leader has not applied its latest entries. */
+        reply.clock = reply.stamp;
     wire_answer_begin(bytes, sizeof(bytes), status, number, reply.clock, detail);
     wire_answer_end(bytes, sizeof(bytes), 0);
     rig_receive(&rig, 1, WIRE_TYPE_REPLY, &reply.base, base_bytes_of(bytes, sizeof(bytes)));

@@ -104,10 +104,10 @@ static bool fail(const struct admin_source_spool *spool, const char *verb,
 static enum torc_status damaged(const struct admin_source_spool *spool, const char *name,
                                 char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    snprintf(error, ADMIN_SOURCE_ERROR_SIZE,
-             "the spool %.1000s is damaged: its file %.100s is missing, cannot be read or has "
-             "changed. " START_AGAIN,
-             spool->dir, name);
+    admin_store(error, ADMIN_SOURCE_ERROR_SIZE,
+                "the spool %.1000s is damaged: its file %s is missing, cannot be read or has "
+                "changed. " START_AGAIN,
+                spool->dir, name);
     return TORC_DAMAGED;
 }
 

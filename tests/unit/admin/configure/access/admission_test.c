@@ -3,7 +3,6 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "lib/access/change.h"
 #include "tests/lib/scratch.h"
 
 Test(admission, one_change_has_the_keys_and_the_password)
@@ -16,7 +15,7 @@ Test(admission, one_change_has_the_keys_and_the_password)
     admin_admission_init(&plan, &record);
     cr_assert_str_eq(admin_admission_add_key(&plan, &router, ACCESS_ROLE_ROUTER), "router");
     cr_assert_eq(admin_admission_set_password(&plan, "secret"), 0);
-    cr_assert_eq(access_change_apply(&record, &plan.change, &text), TORC_OK, "%s", text);
+    cr_assert_eq(admin_change_access_copy(&record, &plan.edit, &text), TORC_OK, "%s", text);
     cr_assert(record.version == 1 && record.user_count == 1);
     cr_assert_null(memmem(plan.rules.data, plan.rules.size, "secret", 6));
     cr_assert_null(memmem(plan.rules.data, plan.rules.size, "nopass", 6));

@@ -285,6 +285,8 @@ Test(show, sizes_and_the_level_are_shown, .init = set_up)
     status.map = &map;
     reports[1].memory_resident = 80 << 20;
     reports[1].memory_budget = 1 << 30;
+    reports[1].counters = &(struct admin_counter){"memory_resident", 80 << 20};
+    reports[1].counter_count = 1;
     lead(0, 1, 2);
     replicas[0][1].applied = replicas[1][1].applied = 9;
     replicas[1][1].knows_keys = replicas[2][1].knows_keys = 1;
@@ -303,6 +305,14 @@ Test(show, sizes_and_the_level_are_shown, .init = set_up)
     json_decref(json);
 }
 
+static struct admin_node_report *said(char *version, uint32_t level_max)
+{
+    Torc__Wire__StatusReply reply = TORC__WIRE__STATUS_REPLY__INIT;
+    reply.version = version;
+    reply.level_max = level_max;
+    return decoded(&reply);
+}
+
 /* Releases before 0.14.0 report 0.1.0 or nothing, and the first one reports no level either. */
 Test(show, versions_of_older_nodes_follow_from_their_levels, .init = set_up)
 {
@@ -312,11 +322,10 @@ Test(show, versions_of_older_nodes_follow_from_their_levels, .init = set_up)
         reports[i].level_max = 14;
     }
     expect_printed("\nversion: 0.14.2\n", true);
-    reports[1].version = old;
-    reports[1].level_max = 13;
+    struct admin_node_report *older = said(old, 13), *first = said(none, 0);
+    reports[1].version = older->version;
     expect_printed("\nversion: 0.14.2 on nodes 1, 3\nversion: 0.13.0 on node 2\n\n", true);
-    reports[2].version = none;
-    reports[2].level_max = 0;
+    reports[2].version = first->version;
     json_t *json = printed_json();
     static const char *const wanted[] = {"0.14.2", "0.13.0", "0.1.0"};
     for (size_t i = 0; i < 3; i++) {
@@ -327,4 +336,6 @@ Test(show, versions_of_older_nodes_follow_from_their_levels, .init = set_up)
     status.nodes[0].report = status.nodes[2].report = NULL;
     status.nodes[0].reason = status.nodes[2].reason = "does not answer";
     expect_printed("\nversion: 0.13.0\n", true);
+    admin_report_free(older);
+    admin_report_free(first);
 }

@@ -49,12 +49,10 @@ Test(tables, an_address_is_shown_if_it_says_more_than_the_machine_and_fits)
 /* Node 2 has taken shard 0 over, and node 1 has not noticed yet. The rest of `status` names only node 2. */
 Test(tables, a_replaced_leader_is_not_counted)
 {
-
     site_make(3, 1, 3);
     SAYS(3, "7401   up 2 h 0 min          4       2 ");
-    site_replica(2, 0)->generation.round = 1;
     *site_replica(2, 0) = *site_replica(1, 0);
-
+    site_replica(2, 0)->generation.round = 1;
     SAYS(3, "db1         1  7401   up 2 h 0 min          4       1 ");
     SAYS(3, "db2         2  7401   up 2 h 0 min          4       2 ");
 }

@@ -16,10 +16,10 @@ Test(read, leaders_are_found, .timeout = 60)
     mock_start(&mock, &options);
     snprintf(target.addresses[0], sizeof(target.addresses[0]), "%s", mock.address);
     admin_status_discover(&target, &status);
-    cr_assert_str_eq(admin_status_leader(&status, 2).address, mock.address);
-    cr_assert_eq(admin_status_leader(&status, 2).node, 1);
-    cr_assert_null(admin_status_leader(&status, 3).address);
-    cr_assert_eq(admin_status_leader(&status, 3).node, 0);
+    cr_assert_str_eq(admin_status_shard(&status, 2).leader_address, mock.address);
+    cr_assert_eq(admin_status_shard(&status, 2).leader_node, 1);
+    cr_assert_null(admin_status_shard(&status, 3).leader_address);
+    cr_assert_eq(admin_status_shard(&status, 3).leader_node, 0);
     admin_status_free(&status);
     mock_stop(&mock);
 }

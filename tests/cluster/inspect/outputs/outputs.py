@@ -50,7 +50,7 @@ def steady(output):
     """Takes out what differs between two runs: times, rates, counters, and so the widths of columns.
 
     Other numbers of one digit are mostly ids, and stay."""
-    output = re.sub(r'(_ms|_us|_per_\w+|bytes|chosen|applied)": ?[\d.]+', r'\1":#', output).replace(',"', ',\n"')
+    output = re.sub(r'(_ms|_us|_per_\w+|bytes|chosen|applied)": ?-?[\d.]+', r'\1":#', output).replace(',"', ',\n"')
     output = re.sub(r"(?m)^ +| +$| +(?= )", "", output)
     output = re.sub(r"(?m)(?<=iB) \d+ \d+$", "", output)  # The times of syncs and links in `node list`.
     output = re.sub(r"\b[0-9a-f]{12,}\b|[\d.,]+ (?:[mµ]?s|min|[KMG]iB|operations)\b|\d[\d.,]*\d", "#", output)

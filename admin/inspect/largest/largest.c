@@ -196,8 +196,8 @@ int admin_largest_main(int argc, char **argv)
          &depth, 1, DEPTH_MAX},
         {"--limit", ADMIN_OPTION_NUMBER, "N", "list at most so many keys, and prefixes (10)",
          &limit, 1, LIMIT_MAX},
-        {"--time", ADMIN_OPTION_DURATION, "TIME", "read for so long at most (5s)", &survey.time_ms,
-         1, TIME_MAX_MS},
+        {"--time", ADMIN_OPTION_DURATION, "DURATION", "read for so long at most (5s)",
+         &survey.time_ms, 1, TIME_MAX_MS},
         ADMIN_FLAG_OPTION("--json", "for programs", &is_json),
     };
     int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);

@@ -14,8 +14,8 @@ ADMIN, SETUP = "admin/torc-admin", "admin/torc-setup"
 SAMPLES = {"DURATION": ["0.5m", "1w1d"], "SIZE": ["0.5GiB", "4MB", "4kB"], "RATE": ["20MiB/s"]}
 # Only these options may take nothing but a bare number. Never add one that measures time or bytes.
 COUNTS = {
-    "--accept-recovery", "--cluster-port", "--count", "--cpus", "--database", "--into", "--keep", "--limit", "--nodes",
-    "--point", "--port", "--replicas", "--resp-port", "--routers", "--sample", "--shards", "--tolerance",
+    "--accept-recovery", "--cluster-port", "--count", "--cpus", "--database", "--depth", "--into", "--keep", "--limit",
+    "--nodes", "--point", "--port", "--replicas", "--resp-port", "--routers", "--sample", "--shards", "--tolerance",
     "--vnodes", "--zones",
 }
 

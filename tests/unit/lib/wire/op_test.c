@@ -299,10 +299,11 @@ static unsigned flags_of(enum wire_op_type type)
     case WIRE_OP_ADD_DECIMAL:
         return WIRE_OP_SMALL;
     case WIRE_OP_PUT:
-        return WIRE_OP_RETURN_OLD | WIRE_OP_DRAINS;
+        return WIRE_OP_RETURN_OLD | WIRE_OP_DRAINS | WIRE_OP_EXPIRES_LATER;
     case WIRE_OP_DELETE:
         return WIRE_OP_RETURN_OLD | WIRE_OP_MOVES_PAGES;
     case WIRE_OP_EXPIRE:
+        return WIRE_OP_RETURN_OLD | WIRE_OP_EXPIRES_LATER;
     case WIRE_OP_PERSIST:
         return WIRE_OP_RETURN_OLD;
     case WIRE_OP_STAT:

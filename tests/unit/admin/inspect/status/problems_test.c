@@ -38,7 +38,7 @@ Test(problems, released_codes_stay)
         "recovery_unfinished "
         "replacement_blocked replica_behind "
         "replica_differs replica_lost requesters_refused restore_unfinished "
-        "router_cut_off router_link_down "
+        "router_cut_off router_full router_link_down router_locks_out "
         "router_refused router_unreachable standby_behind standby_loader_missing "
         "standby_not_promotable standby_promoted standby_stuck "
         "state_calls_unseen state_damaged time_unknown transaction_old upgrade_needed "

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "admin/client/view.h"
-#include "admin/client/view.h"
 #include "tests/unit/admin/mock.h"
 
 static struct mock mock;

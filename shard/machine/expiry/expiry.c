@@ -136,9 +136,13 @@ enum torc_status shard_removal_run_before(struct shard_run *run, const struct wi
         if (!shard_vnode_owned(machine, ring_vnode(token, vnode_bits)) ||
             shard_removal_is_blocked(machine, token, op.key, &(enum shard_blocker){0}))
             continue;
+        const uint64_t work = machine->work;
         enum torc_status status = shard_row_read_for(run, token, op.key, VALUE_USE_HEAD, &row);
         if (status != TORC_OK)
             return status;
+        /* The request reads the row again. If this read counted too, it could fill the entry before the request, which
+         * would then be deferred, and lose its reservation, at every try. */
+        run->entry_work += machine->work - work;
         if (row.stored && !row.live && row.flushed == 0)
             row_expire(run, token, op.key, &row);
         shard_row_release(&row);

@@ -15,7 +15,7 @@ struct admin_sized_key {
     struct base_bytes key; /* With its database (lib/base/key.h). */
     enum base_type type;   /* BASE_TYPE_NONE: the key has gone since it was listed. */
     uint32_t vnode;
-    uint64_t size; /* Of its value, or of all its elements. */
+    uint64_t size; /* The bytes of its value, or of all its elements. */
 };
 
 struct admin_key_page {

@@ -24,7 +24,7 @@ enum {
 /* Redis checks payloads of RESTORE by these flags. torc always does, and only keeps them. */
 enum acl_sanitize { ACL_SANITIZE_UNSET, ACL_SANITIZE, ACL_SANITIZE_SKIP };
 
-/* What all clients of a user may use together. The last two are per second. */
+/* These limits hold for all clients of a user together. The last two are per second. */
 enum acl_limit { ACL_CONNECTIONS, ACL_COMMANDS, ACL_BYTES, ACL_LIMIT_COUNT };
 
 /* Open for reading. */

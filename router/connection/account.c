@@ -2,7 +2,6 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/minmax.h"
-#include "router/connection/throttle.h"
 
 enum {
     SECOND_US = 1000 * 1000,
@@ -119,10 +118,6 @@ void router_account_join(struct router *router, struct router_connection *connec
     struct router_account *old = connection->account;
     if (old == account)
         return;
-    if (connection->wait == ROUTER_WAIT_THROTTLE && connection->throttled.is_limited) {
-        router_throttle_leave(router, connection);
-        router_connection_touch(router, connection);
-    }
     connection->account = account;
     router->has_share_news = true;
     if (account != NULL) {

@@ -52,7 +52,8 @@ void router_account_end(struct router *router, struct router_account *account);
 /* Whether the limit on connections leaves room for this one. */
 bool router_account_admits(const struct router_account *account,
                            const struct router_connection *connection);
-/* Moves the connection from its present account to this one. Both may be NULL. */
+/* Moves the connection from its present account to this one. Both may be NULL. It must not wait for the present one:
+ * router_connection_set_account sees to that. */
 void router_account_join(struct router *router, struct router_connection *connection,
                          struct router_account *account);
 

@@ -160,7 +160,7 @@ void router_connection_free(struct router *router, struct router_connection *con
     router_monitor_end(router, connection);
     router_push_release(router, connection);
     router_question_end(router, connection);
-    router_account_join(router, connection, NULL);
+    router_connection_set_account(router, connection, NULL);
     acl_user_release(connection->user);
     router_resp_fini(&connection->resp);
     base_builder_fini(&connection->input);
@@ -196,7 +196,7 @@ static void connection_close(struct router *router, struct router_connection *co
     TORC_ASSERT(was_known);
     if (connection->wait == ROUTER_WAIT_THROTTLE)
         router_throttle_leave(router, connection);
-    router_account_join(router, connection, NULL);
+    router_connection_set_account(router, connection, NULL);
     if (connection->wait == ROUTER_WAIT_PAUSE) {
         router_list_remove(&router->paused, &connection->in_paused);
         connection->wait = ROUTER_WAIT_NOTHING;
@@ -477,4 +477,15 @@ void router_connections_check(const struct router *router)
     TORC_ASSERT(blocked == router->blocked_count);
     TORC_ASSERT(paused == router->paused.count);
     TORC_ASSERT(open + router->slots_free_count == router->slot_count);
+}
+
+void router_connection_set_account(struct router *router, struct router_connection *connection,
+                                   struct router_account *account)
+{
+    if (connection->account != account && connection->wait == ROUTER_WAIT_THROTTLE &&
+        connection->throttled.is_limited) {
+        router_throttle_leave(router, connection);
+        router_connection_touch(router, connection);
+    }
+    router_account_join(router, connection, account);
 }

@@ -441,6 +441,9 @@ struct router_connection *router_connection_at(const struct router *router, uint
 struct router_connection *router_connection_find(const struct router *router, uint64_t id);
 void router_blocking_set(struct router *router, struct router_connection *connection,
                          enum router_blocking blocking);
+/* Ends the connection's wait for the limits of its present account, and moves it to this one. Both may be NULL. */
+void router_connection_set_account(struct router *router, struct router_connection *connection,
+                                   struct router_account *account);
 /* Has router_connections_settle look at the connection before the turn ends. */
 void router_connection_touch(struct router *router, struct router_connection *connection);
 /* Lets all connections with this wait try their command again. It must be a wait without a list. */

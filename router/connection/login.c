@@ -45,7 +45,7 @@ void router_login_set(struct router *router, struct router_connection *connectio
     }
     if (connection->account != NULL &&
         (login != ROUTER_LOGIN_DONE || user == NULL || user != connection->account->user))
-        router_account_join(router, connection, NULL);
+        router_connection_set_account(router, connection, NULL);
     acl_user_hold(user);
     acl_user_release(connection->user);
     connection->user = user;

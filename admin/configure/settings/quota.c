@@ -112,7 +112,7 @@ int admin_quota_set_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin quota set DATABASE SIZE [OPTIONS]",
         "Limits the bytes of a database's keys and values. Once it has so many, commands that add\n"
-        "data get an error, while reads and deletes go on. The size 0 removes the quota.\n"
+        "data get an error, while reads and deletes continue. The size 0 removes the quota.\n"
         "`torc-admin usage` shows all quotas (docs/run/tenants.md#quotas).\n",
         "  torc-admin quota set 3 10GiB\n", 2, 2};
     int64_t database;

@@ -28,7 +28,7 @@ struct admin_tally {
     struct admin_tally_item *keys, *prefixes;
     size_t key_count, prefix_count;
     uint64_t bytes_min;           /* `limit` of the keys are at least so large. */
-    struct base_hash_table index; /* Of the prefixes. */
+    struct base_hash_table index; /* It finds the prefixes. */
 };
 
 /* A prefix ends with the last of the first `depth` colons or slashes in a name. */

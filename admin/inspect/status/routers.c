@@ -123,12 +123,13 @@ static void refusals_judge(const struct admin_machines *machines, uint64_t unix_
             about_router(is_full ? ADMIN_ROUTER_FULL : ADMIN_ROUTER_LOCKS_OUT, machines, i);
         about.is_outage = !has_open;
         if (is_full)
-            admin_health_add(
-                health, about,
-                "the router at %s refuses new clients, because its %s have reached the limit %s",
-                router->address, admin_counted(router->report->clients, "connection").text,
-                refusal == WIRE_REFUSAL_FULL ? "clients_max"
-                                             : "of half of clients_size_max for TLS");
+            admin_health_add(health, about,
+                             "the router at %s refuses new clients, because its %s have reached %s",
+                             router->address,
+                             admin_counted(router->report->clients, "connection").text,
+                             refusal == WIRE_REFUSAL_FULL
+                                 ? "the limit clients_max"
+                                 : "the limit for TLS, which is half of clients_size_max");
         else if (refusal == WIRE_REFUSAL_NO_PASSWORD)
             admin_health_add(health, about,
                              "the router at %s refuses the clients of other machines, because the "

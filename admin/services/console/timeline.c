@@ -99,7 +99,7 @@ static void events_trim(json_t *events, json_int_t now_ms)
 
 static struct admin_text duration(const struct step *step, json_int_t since_ms)
 {
-    /* What the console has found at its start has begun earlier. */
+    /* An incident that the console found at its start had begun earlier. */
     return admin_text(
         "%s%s", since_ms == step->timeline->began_ms ? "more than " : "",
         admin_duration(step->at_ms > since_ms ? (uint64_t)(step->at_ms - since_ms) : 0).text);

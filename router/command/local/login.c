@@ -45,7 +45,7 @@ bool router_login(struct router_local *local, struct base_bytes name, struct bas
     if (is_stored && admits) {
         local->connection->login_us = router->now_us;
         router_login_set(router, local->connection, ROUTER_LOGIN_DONE, user);
-        router_account_join(router, local->connection, account);
+        router_connection_set_account(router, local->connection, account);
         router_logins_note(router, local->connection, user, password);
     } else if (is_stored) {
         fail(local, name);

@@ -319,7 +319,7 @@ static enum router_entry enter_known(struct router *router, struct router_connec
         struct router_account *account = router_users_account(router, router_user_name(connection));
         if (account != NULL && !router_account_admits(account, connection))
             return turn_away(router, ROUTER_USER_IS_FULL);
-        router_account_join(router, connection, account);
+        router_connection_set_account(router, connection, account);
     }
     const struct router_multi *multi = &connection->multi;
     enum acl_denial denial =

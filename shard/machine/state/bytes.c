@@ -4,23 +4,21 @@
 
 #include "ring/usage.h"
 #include "shard/machine/format/sums.h"
-#include "shard/machine/state/counts_int.h"
+#include "shard/machine/state/state_int.h"
 
 enum {
     SEGMENT_KEY_SIZE = SHARD_KEY_STATE_SIZE + 4,
     SEGMENT_HEAD_SIZE = 8,
     ITEM_SIZE = 8,
     SEGMENT_ITEMS = (SHARD_BYTES_SEGMENT_SIZE - SEGMENT_HEAD_SIZE) / ITEM_SIZE,
-    ITEM_BYTES_BITS = 48,
     /* The journal begins again, with one item for each vnode, when it is twice as long as that and so many
      * segments more. So a start reads few rows, and a write pays for at most one further item. */
     SEGMENTS_SPARE = 16,
 };
-#define ITEM_BYTES_MASK ((UINT64_C(1) << ITEM_BYTES_BITS) - 1)
-#define ITEM_OF_PART    (UINT64_C(3) << 46)
+#define ITEM_OF_PART (UINT64_C(3) << 46)
 
-static_assert(ITEM_BYTES_BITS + RING_VNODE_BITS_MAX <= 64, "an item has room for any vnode");
-static_assert(RING_USAGE_MAX < ITEM_BYTES_MASK, "a number below zero is stored as too large");
+static_assert(SHARD_ITEM_BYTES_BITS + RING_VNODE_BITS_MAX <= 64, "an item has room for any vnode");
+static_assert(RING_USAGE_MAX < SHARD_ITEM_BYTES_MASK, "a number below zero is stored as too large");
 
 static struct base_bytes segment_key(const struct shard_machine *machine, uint32_t number,
                                      uint8_t at[SEGMENT_KEY_SIZE])
@@ -57,7 +55,7 @@ static uint32_t segments_max(const struct shard_machine *machine)
 static size_t part_place(const struct shard_vnode_usage *usage, uint8_t number)
 {
     size_t at = 0;
-    while (at < usage->part_count && usage->parts[at] >> ITEM_BYTES_BITS != number)
+    while (at < usage->part_count && usage->parts[at] >> SHARD_ITEM_BYTES_BITS != number)
         at++;
     return at;
 }
@@ -65,7 +63,7 @@ static size_t part_place(const struct shard_vnode_usage *usage, uint8_t number)
 static uint64_t part_get(const struct shard_vnode_usage *usage, uint8_t number)
 {
     size_t at = part_place(usage, number);
-    return at < usage->part_count ? usage->parts[at] & ITEM_BYTES_MASK : 0;
+    return at < usage->part_count ? usage->parts[at] & SHARD_ITEM_BYTES_MASK : 0;
 }
 
 static void parts_resize(const struct shard_machine *machine, struct shard_vnode_usage *usage,
@@ -83,10 +81,10 @@ static void part_set(const struct shard_machine *machine, struct shard_vnode_usa
                      uint8_t number, uint64_t bytes)
 {
     size_t at = part_place(usage, number);
-    bytes &= ITEM_BYTES_MASK;
+    bytes &= SHARD_ITEM_BYTES_MASK;
     if (at == usage->part_count)
         parts_resize(machine, usage, at + 1);
-    usage->parts[at] = (uint64_t)number << ITEM_BYTES_BITS | bytes;
+    usage->parts[at] = (uint64_t)number << SHARD_ITEM_BYTES_BITS | bytes;
     if (bytes != 0)
         return;
     usage->parts[at] = usage->parts[usage->part_count - 1];
@@ -138,37 +136,6 @@ uint64_t shard_bytes_of_vnode(const struct shard_machine *machine, uint32_t vnod
     return shard_bytes_are_known(machine) && bytes <= RING_USAGE_MAX ? bytes : 0;
 }
 
-static void database_add(const struct shard_machine *machine, uint32_t vnode, uint8_t stored,
-                         uint64_t bytes, uint64_t sums[BASE_DATABASES_MAX])
-{
-    bytes &= ITEM_BYTES_MASK;
-    if (bytes <= RING_USAGE_MAX && shard_flushed_below(machine, vnode, stored) == 0)
-        sums[shard_database_given(&machine->databases, stored)] += bytes;
-}
-
-bool shard_bytes_of_databases(const struct shard_machine *machine,
-                              uint64_t ret_bytes[BASE_DATABASES_MAX])
-{
-    memset(ret_bytes, 0, BASE_DATABASES_MAX * sizeof(*ret_bytes));
-    if (!shard_bytes_are_known(machine) || machine->bytes.lacks_parts)
-        return false;
-    for (uint32_t vnode = 0; shard_vnode_next_in_memory(machine, &vnode); vnode++) {
-        const struct shard_vnode_usage *usage = shard_vnode_usage(machine, vnode);
-        uint64_t rest = usage->bytes + part_get(usage, 0);
-        if (!shard_vnode_owned(machine, vnode))
-            continue;
-        for (size_t i = 0; i < usage->part_count; i++) {
-            uint8_t stored = (uint8_t)(usage->parts[i] >> ITEM_BYTES_BITS);
-            if (stored == 0)
-                continue;
-            rest -= usage->parts[i];
-            database_add(machine, vnode, stored, usage->parts[i], ret_bytes);
-        }
-        database_add(machine, vnode, 0, rest, ret_bytes);
-    }
-    return true;
-}
-
 /* ---- Writing the journal ---- */
 
 /* The row goes to the batch directly, because it belongs neither into the running hash nor into the sums. */
@@ -186,7 +153,7 @@ static inline void item_add(struct shard_run *run, uint32_t vnode, uint64_t size
 {
     struct shard_bytes *bytes = &run->machine->bytes;
     base_put_le64(bytes->segment + item_at(bytes->item_count++),
-                  (uint64_t)vnode << ITEM_BYTES_BITS | (size & ITEM_BYTES_MASK));
+                  (uint64_t)vnode << SHARD_ITEM_BYTES_BITS | (size & SHARD_ITEM_BYTES_MASK));
     bytes->is_changed = true;
     if (bytes->item_count < SEGMENT_ITEMS)
         return;
@@ -214,7 +181,7 @@ static void journal_begin(struct shard_run *run)
         if (usage->bytes != 0)
             item_add(run, vnode, usage->bytes);
         for (size_t i = 0; i < usage->part_count; i++)
-            part_add(run, vnode, (uint8_t)(usage->parts[i] >> ITEM_BYTES_BITS));
+            part_add(run, vnode, (uint8_t)(usage->parts[i] >> SHARD_ITEM_BYTES_BITS));
     }
     bytes->segments_max = segments_max(machine);
     bytes->has_journal = bytes->is_changed = true;
@@ -291,11 +258,11 @@ static bool segment_take(struct shard_machine *machine, struct base_bytes value,
     bytes->item_count = value.data[1];
     for (uint32_t i = 0; i < bytes->item_count; i++) {
         uint64_t item = base_get_le64(value.data + item_at(i));
-        uint32_t vnode = (uint32_t)(item >> ITEM_BYTES_BITS);
+        uint32_t vnode = (uint32_t)(item >> SHARD_ITEM_BYTES_BITS);
         if (vnode >= shard_vnode_count(machine))
             return false;
         struct shard_vnode_usage *usage = shard_vnode_usage_to_change(machine, vnode);
-        item &= ITEM_BYTES_MASK;
+        item &= SHARD_ITEM_BYTES_MASK;
         if (*part < BASE_DATABASES_MAX) {
             part_set(machine, usage, (uint8_t)*part, item);
             *part = BASE_DATABASES_MAX;

@@ -32,6 +32,11 @@ struct shard_vnode_traffic { /* Weighted counts (traffic.h). */
     uint64_t since; /* The weighted time at which they began. */
 };
 
+enum {
+    SHARD_ITEM_BYTES_BITS = 48
+}; /* An item of bytes.h has a vnode or a database above these bits. */
+#define SHARD_ITEM_BYTES_MASK ((UINT64_C(1) << SHARD_ITEM_BYTES_BITS) - 1)
+
 struct shard_vnode_usage { /* It is not part of the replicated state. */
     uint64_t bytes;        /* See bytes.h. It wraps around during a recount. */
     uint64_t *parts;       /* The items of its databases (bytes.h), in no order. */

@@ -30,20 +30,24 @@ def error_of(call):
 
 # ---- Who uses what
 wait_until(lambda: 2.9 * MIB < stored(3)["bytes"] < 3.3 * MIB, "usage shows the database", 30)
-wait_until(lambda: [row["clients"] for row in admin_json("usage")["users"] if row["user"] == "shop"] == [1], "usage shows the user", 30)
+wait_until(lambda: [row["clients"] for row in admin_json("usage")["users"] if row["user"] == "shop"] == [1],
+           "usage shows the user", 30)
 
 largest = admin_json("largest", "--time", "1m")
 first = largest["keys"][0]
 assert not largest["sampled"] and largest["read_keys"] == 6001, largest
-assert (first["key"], first["database"], first["type"]) == (r"log/\x1b\xff", 3, "hash") and first["bytes"] > 1000000, first
-assert [(row["prefix"], row["database"], row["keys"]) for row in largest["prefixes"]] == [("cart:", 3, 4000), ("log/", 3, 1), ("user:", 0, 2000)], largest
+assert (first["key"], first["database"], first["type"]) == (r"log/\x1b\xff", 3, "hash"), first
+assert first["bytes"] > 1000000, first
+assert [(row["prefix"], row["database"], row["keys"]) for row in largest["prefixes"]] == [
+    ("cart:", 3, 4000), ("log/", 3, 1), ("user:", 0, 2000)], largest
 text = admin("largest", "--database", "0", "--time", "1m").stdout
 assert '2,000   0  "user:"' in text and "cart" not in text and "sample" not in text, text
 assert "This is a sample" in admin("largest", "--time", "1ms").stdout
 
 # ---- A quota
 admin("quota", "set", "3", "2MiB", "--yes")
-wait_until(lambda: "database 3 has reached its quota of 2.0 MiB" in (error_of(lambda: shop.set("more", 1)) or ""), "the quota holds", 30)
+wait_until(lambda: "database 3 has reached its quota of 2.0 MiB" in (error_of(lambda: shop.set("more", 1)) or ""),
+           "the quota holds", 30)
 assert stored(3)["full"] and shop.get("cart:1") and plain.set("other", 1)
 assert "quota" in admin("status").stdout
 shop.delete(*(f"cart:{i}" for i in range(4000)))

@@ -156,7 +156,8 @@ def replaces(cluster):
     assert '"user:11" in database 0 is "oops", was "11"' in preview and call("GET", "user:11") == b"oops", preview
     done = cluster.restore(*chosen, way="--replace")
     texts = {key["key"]: key["text"] for key in done["differences"]}
-    assert set(texts) == {"user:11", "user:12", "user:13", "user:14", "kept:set", "kept:zset", "kept:long", "kept:large", "kept:hash"}, texts
+    assert set(texts) == {"user:11", "user:12", "user:13", "user:14",
+                          "kept:set", "kept:zset", "kept:long", "kept:large", "kept:hash"}, texts
     assert (texts["user:13"], texts["user:14"]) == ('is absent, was "13"', "has another expiry"), texts
     assert done["restored"] == len(texts) and contents(cluster) == cluster.expected
     assert call("MGET", *(f"user:{i}" for i in range(10, 21))) == [b"%d" % i for i in range(10, 20)] + [b"unchosen"]
@@ -278,8 +279,8 @@ def lost_keys(cluster):
     fill(cluster)
     cluster.expected = contents(cluster)
     cluster.admin("backup", cluster.backup, expect=0)
-    for step in (undoes_flushall, replaces, *processes.if_long(publishes_nothing, loses_races), selects, resumes, shifts,
-                 *processes.if_long(lists_large_keys, asks_after_swapdb), old_backups):
+    for step in (undoes_flushall, replaces, *processes.if_long(publishes_nothing, loses_races), selects, resumes,
+                 shifts, *processes.if_long(lists_large_keys, asks_after_swapdb), old_backups):
         step(cluster)
     cluster.admin("verify", expect=0)
 

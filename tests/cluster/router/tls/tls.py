@@ -266,8 +266,10 @@ def readiness_follows_new_clients(cluster):
     cluster.create(count=1, shards=1)
     restart(**{"resp.tls_listen": "0.0.0.0:*"})
     expect("refuses new clients: it knows no password")
+    cluster.wait_problem("router_locks_out")
     assert cluster.client().config_set("requirepass", "secret")
     expect("ok")
+    cluster.wait_problem_ends("router_locks_out")
     assert redis.Redis(f"{cluster.net}.200", cluster.port, password="secret").config_set("requirepass", "")
 
     # One of 16 connections is kept for the router's own machine.
@@ -276,11 +278,13 @@ def readiness_follows_new_clients(cluster):
     clients = [cluster.connect(source=far) for _ in range(15)]
     assert all(map(ping, clients)) and rest_of(cluster.connect(source=far)) == FULL
     expect("refuses new clients: its connections have reached clients_max")
+    cluster.wait_problem("router_full")
     with cluster.connect(source=cluster.tls[0]) as operator:
         operator.sendall(b"INFO stats\r\nQUIT\r\n")
         assert b"rejected_connections:1\r\n" in rest_of(operator)
     clients.pop().close()
     expect("ok")
+    cluster.wait_problem_ends("router_full")
 
     restart(clients_max=100, clients_size_max="1MiB")
     expect("ok")

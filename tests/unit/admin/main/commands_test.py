@@ -12,7 +12,8 @@ KEYS = "--profile= --cluster-file= --key-file= --key-rollout="
 HARMLESS = {
     "dev up", "dev ps", "dev status", "dev console", "dev restart", "dev down", "dev admin", "format",
     "cluster new", "cluster adopt", "cluster keys", "cluster keygen",
-    "status", "console", "hot", "largest", "usage", "key", "explain", "txn list", "txn show", "verify", "rehearse", "report",
+    "status", "console", "hot", "largest", "usage", "key", "explain", "txn list", "txn show", "verify",
+    "rehearse", "report",
     "shard list", "ring show", "ring plan", "move list", "move compare", "ok-to-stop", "node list", "replica list",
     "leader transfer", "leader prefer", "config get", "index list", "user list", "access list",
     "history list", "history extract", "history check", "history feed", "standby verify",

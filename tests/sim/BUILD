@@ -225,7 +225,7 @@ cc_library(
     ],
     linkopts = ["-Wl,--wrap=" + name for name in WRAPPED_FOR_OLD_LOGS],
     deps = [
-        "//admin/change/recover:run",
+        "//admin/client/recovery:run",
         "//admin/client/cut:reader",
         "//admin/data/history/read",
         "//admin/data/objects",

@@ -1,7 +1,7 @@
 /*
  * Checks what a recovery leaves (docs/adr/0039): every vnode has one owner, all have the same table of
  * databases, and the nodes that it left out never take the new map, serve, or start again. Otherwise
- * clients see two clusters. admin/change/recover and shard/node/lifecycle/fence.c keep these rules.
+ * clients see two clusters. admin/client/recovery and shard/node/lifecycle/fence.c keep these rules.
  *
  * jobs/journal.c checks which writes are lost. check_live.c checks that no lock is left, and that the
  * groups get their replicas back.

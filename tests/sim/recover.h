@@ -3,7 +3,7 @@
  * (docs/adr/0039), in runs with --recover.
  *
  *   fault_recover.c  loses nodes, disturbs the recovery, and brings the lost nodes back
- *   recover_tool.c   drives the product's admin/change/recover/run.h
+ *   recover_tool.c   drives the product's admin/client/recovery/run.h
  *   check_recover.c  checks what the recovery leaves
  *   jobs/journal.c   writes keys meanwhile, and checks which of them are lost
  *
@@ -14,7 +14,7 @@
 #ifndef TORC_TESTS_SIM_RECOVER_H
 #define TORC_TESTS_SIM_RECOVER_H
 
-#include "admin/change/recover/run.h"
+#include "admin/client/recovery/run.h"
 #include "tests/sim/options.h"
 
 struct sim;

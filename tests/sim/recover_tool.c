@@ -1,4 +1,4 @@
-/* `torc-admin recover` on simulated time: does with admin/change/recover/run.h what the command does. */
+/* `torc-admin recover` on simulated time: does with admin/client/recovery/run.h what the command does. */
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
 

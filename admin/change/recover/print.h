@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "admin/change/recover/plan.h"
+#include "admin/client/recovery/plan.h"
 #include "lib/access/record.h"
 
 enum { ADMIN_RECOVER_LIST_SIZE = CLUSTER_GROUPS_MAX * sizeof("4294967295, ") };

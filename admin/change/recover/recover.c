@@ -10,7 +10,7 @@
 #include "admin/client/names.h"
 #include "admin/client/view.h"
 #include "admin/change/recover/commands.h"
-#include "admin/change/recover/drive.h"
+#include "admin/client/recovery/drive.h"
 #include "admin/change/recover/print.h"
 
 enum {

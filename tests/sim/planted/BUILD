@@ -203,7 +203,7 @@ mutants_library(
     without = ["router/script"],
     deps = [
         ":planted",
-        "//admin/change/recover:run",
+        "//admin/client/recovery:run",
         "//admin/services/standby:loader",
         "//router",
         "//shard/node",

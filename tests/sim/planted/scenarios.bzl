@@ -274,7 +274,7 @@ SCENARIOS = {
         ("STANDBY_PROMOTED_MID_LOAD", "a_damaged_spool_gives_way_to_the_archive", "admin_loader_open"),
         ("STANDBY_ID_REUSED", "promotion_waits_until_the_clocks_have_passed_the_source", "can reuse an id"),
     ],
-    "admin/change/recover:verdict_test": [
+    "admin/client/recovery:verdict_test": [
         ("RECOVER_OLDER_UNLISTED", "a_copy_that_a_later_owner_has_outdated_is_listed", "== (is_listed)"),
         ("RECOVER_LIST_IN_TOOL", "vnodes_of_an_unfinished_run_stay_listed", "== (is_listed)"),
     ],

@@ -1,43 +1,9 @@
-load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//tests:defs.bzl", "torc_unit_test")
-
-# The answers of two survivors of five nodes.
-cc_library(
-    name = "disaster",
-    testonly = True,
-    hdrs = ["disaster.h"],
-    deps = [
-        "//admin/change/recover:run",
-        "//tests/lib:simple_map",
-    ],
-)
-
-[
-    torc_unit_test(
-        name = name,
-        deps = [":disaster"],
-    )
-    for name in [
-        "plan_test",
-        "round_test",
-        "run_test",
-        "survey_test",
-        "verdict_test",
-    ]
-]
 
 torc_unit_test(
     name = "print_test",
     deps = [
-        ":disaster",
         "//admin/change/recover",
-    ],
-)
-
-torc_unit_test(
-    name = "drive_test",
-    deps = [
-        "//admin/change/recover",
-        "//tests/unit/admin:mock",
+        "//tests/unit/admin/client/recovery:disaster",
     ],
 )

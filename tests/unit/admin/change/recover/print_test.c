@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-#include "tests/unit/admin/change/recover/disaster.h"
+#include "tests/unit/admin/client/recovery/disaster.h"
 
 static char text[16384];
 static FILE *out;

@@ -31,7 +31,7 @@ cc_test(
     linkstatic = True,
     tags = ["harness"],
     deps = [
-        "//admin/change/recover:run",
+        "//admin/client/recovery:run",
         "//admin/cli",
         "//admin/data/backup",
         "//admin/data/backup:archive",

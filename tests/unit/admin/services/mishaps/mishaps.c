@@ -1,4 +1,4 @@
-#include "admin/change/recover/run.h"
+#include "admin/client/recovery/run.h"
 #include "admin/cli/report.h"
 #include "lib/collection/bundle.h"
 #include "lib/collection/head.h"

@@ -1,8 +1,8 @@
 /* Five nodes with groups 0 to 2, of which nodes 1 and 2 have survived. Tests change what they have. */
-#ifndef TORC_TESTS_UNIT_ADMIN_CHANGE_RECOVER_DISASTER_H
-#define TORC_TESTS_UNIT_ADMIN_CHANGE_RECOVER_DISASTER_H
+#ifndef TORC_TESTS_UNIT_ADMIN_CLIENT_RECOVERY_DISASTER_H
+#define TORC_TESTS_UNIT_ADMIN_CLIENT_RECOVERY_DISASTER_H
 
-#include "admin/change/recover/plan.h"
+#include "admin/client/recovery/plan.h"
 #include "lib/base/version.h"
 #include "ring/cluster/codec.h"
 #include "tests/lib/simple_map.h"
@@ -103,4 +103,4 @@ static inline void force(uint32_t node, uint32_t group)
     replica->stopped = false;
 }
 
-#endif /* TORC_TESTS_UNIT_ADMIN_CHANGE_RECOVER_DISASTER_H */
+#endif /* TORC_TESTS_UNIT_ADMIN_CLIENT_RECOVERY_DISASTER_H */

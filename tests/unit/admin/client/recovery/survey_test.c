@@ -1,8 +1,8 @@
-#include "admin/change/recover/survey.h"
+#include "admin/client/recovery/survey.h"
 
 #include <criterion/criterion.h>
 
-#include "tests/unit/admin/change/recover/disaster.h"
+#include "tests/unit/admin/client/recovery/disaster.h"
 
 TestSuite(survey, .init = set_up, .fini = tear_down);
 

@@ -1,4 +1,4 @@
-#include "admin/change/recover/round.h"
+#include "admin/client/recovery/round.h"
 
 #include <criterion/criterion.h>
 

@@ -1,4 +1,4 @@
-#include "admin/change/recover/verdict.h"
+#include "admin/client/recovery/verdict.h"
 
 #include <criterion/criterion.h>
 

@@ -2,11 +2,11 @@
  * A run is a series of rounds of questions. Answers only fill the present round. The tick that finds the round
  * complete judges the answers, and begins the next round.
  */
-#include "admin/change/recover/run.h"
+#include "admin/client/recovery/run.h"
 
 #include <stdio.h>
 
-#include "admin/change/recover/run_int.h"
+#include "admin/client/recovery/run_int.h"
 #include "admin/cli/text.h"
 #include "admin/client/leader.h"
 #include "lib/access/codec.h"

@@ -1,4 +1,4 @@
-#include "admin/change/recover/drive.h"
+#include "admin/client/recovery/drive.h"
 
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"

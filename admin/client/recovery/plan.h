@@ -1,11 +1,11 @@
 /*
- * admin/change/recover/plan -- decides whether a recovery may begin, which groups it forces, and which replica each
+ * admin/client/recovery/plan -- decides whether a recovery may begin, which groups it forces, and which replica each
  * of them keeps. Pure.
  */
-#ifndef TORC_ADMIN_CHANGE_RECOVER_PLAN_H
-#define TORC_ADMIN_CHANGE_RECOVER_PLAN_H
+#ifndef TORC_ADMIN_CLIENT_RECOVERY_PLAN_H
+#define TORC_ADMIN_CLIENT_RECOVERY_PLAN_H
 
-#include "admin/change/recover/survey.h"
+#include "admin/client/recovery/survey.h"
 
 /* The operator's choices. */
 struct admin_recover_wish {
@@ -92,4 +92,4 @@ bool admin_recover_plan_refuse(struct admin_recover_plan *plan, enum admin_recov
 size_t admin_recover_plan_list(const struct admin_recover_plan *plan, enum admin_recover_fate fate,
                                uint32_t ret_groups[CLUSTER_GROUPS_MAX]);
 
-#endif /* TORC_ADMIN_CHANGE_RECOVER_PLAN_H */
+#endif /* TORC_ADMIN_CLIENT_RECOVERY_PLAN_H */

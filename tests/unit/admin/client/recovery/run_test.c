@@ -2,13 +2,13 @@
  * The survivors here are a script, with the real changes of the map. The simulator runs the same machine against
  * real nodes.
  */
-#include "admin/change/recover/run.h"
+#include "admin/client/recovery/run.h"
 
 #include <criterion/criterion.h>
 
 #include "ring/cluster/recovery.h"
 #include "shard/move/vnode.h"
-#include "tests/unit/admin/change/recover/disaster.h"
+#include "tests/unit/admin/client/recovery/disaster.h"
 
 enum { MESSAGE_SIZE_MAX = 4096, VNODES = 1 << VNODE_BITS, LEADER = 2 };
 

@@ -1,9 +1,9 @@
 /*
- * admin/change/recover/survey -- what the survivors of a disaster have, and what follows from it for each group:
+ * admin/client/recovery/survey -- what the survivors of a disaster have, and what follows from it for each group:
  * whether the group has a majority, and which of its replicas a recovery would keep. Pure.
  */
-#ifndef TORC_ADMIN_CHANGE_RECOVER_SURVEY_H
-#define TORC_ADMIN_CHANGE_RECOVER_SURVEY_H
+#ifndef TORC_ADMIN_CLIENT_RECOVERY_SURVEY_H
+#define TORC_ADMIN_CLIENT_RECOVERY_SURVEY_H
 
 #include "ring/cluster/map.h"
 #include "lib/wire/torc.pb-c.h"
@@ -49,4 +49,4 @@ uint32_t admin_recover_survey_incomplete(const struct admin_recover_survey *surv
  * counters. It may be above CLUSTER_RECOVERIES_MAX. */
 uint64_t admin_recover_survey_number(const struct admin_recover_survey *survey);
 
-#endif /* TORC_ADMIN_CHANGE_RECOVER_SURVEY_H */
+#endif /* TORC_ADMIN_CLIENT_RECOVERY_SURVEY_H */

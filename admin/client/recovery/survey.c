@@ -1,4 +1,4 @@
-#include "admin/change/recover/survey.h"
+#include "admin/client/recovery/survey.h"
 
 #include "lib/base/search.h"
 #include "ring/cluster/codec.h"

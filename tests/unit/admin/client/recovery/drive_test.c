@@ -1,5 +1,5 @@
 /* The mock answers no step of a recovery. tests/cluster/change/recover has nodes that do. */
-#include "admin/change/recover/drive.h"
+#include "admin/client/recovery/drive.h"
 
 #include <criterion/criterion.h>
 

@@ -1,9 +1,9 @@
 /*
- * admin/change/recover/verdict -- decides from the reports of all shards which shard gets each vnode, and which
+ * admin/client/recovery/verdict -- decides from the reports of all shards which shard gets each vnode, and which
  * vnodes may lack keys of any age (docs/adr/0039, step 5). Pure.
  */
-#ifndef TORC_ADMIN_CHANGE_RECOVER_VERDICT_H
-#define TORC_ADMIN_CHANGE_RECOVER_VERDICT_H
+#ifndef TORC_ADMIN_CLIENT_RECOVERY_VERDICT_H
+#define TORC_ADMIN_CLIENT_RECOVERY_VERDICT_H
 
 #include "ring/cluster/map.h"
 #include "lib/wire/torc.pb-c.h"
@@ -29,4 +29,4 @@ bool admin_recover_verdict_make(const struct cluster_map *map,
 void admin_recover_verdict_fini(struct admin_recover_verdict *verdict,
                                 const struct base_allocator *allocator);
 
-#endif /* TORC_ADMIN_CHANGE_RECOVER_VERDICT_H */
+#endif /* TORC_ADMIN_CLIENT_RECOVERY_VERDICT_H */

@@ -1,7 +1,7 @@
 /*
  * Makes the messages of a run's questions, anew for each try.
  */
-#include "admin/change/recover/run_int.h"
+#include "admin/client/recovery/run_int.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/recovery.h"
 

@@ -1,8 +1,8 @@
-#include "admin/change/recover/plan.h"
+#include "admin/client/recovery/plan.h"
 
 #include <criterion/criterion.h>
 
-#include "tests/unit/admin/change/recover/disaster.h"
+#include "tests/unit/admin/client/recovery/disaster.h"
 
 TestSuite(plan, .init = set_up, .fini = tear_down);
 

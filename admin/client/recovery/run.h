@@ -1,15 +1,15 @@
 /*
- * admin/change/recover/run -- one run of a recovery from a lost majority (docs/adr/0039), as a state machine.
+ * admin/client/recovery/run -- one run of a recovery from a lost majority (docs/adr/0039), as a state machine.
  *
  * The machine takes answers and the time, and sends questions. It does no I/O, so the simulator drives the
  * same code as `torc-admin recover`. Messages may be lost, repeated or late: the machine repeats each
  * question until it has the answer. It never gives up by itself. The caller may drop it at any moment, and
  * begin another run.
  */
-#ifndef TORC_ADMIN_CHANGE_RECOVER_RUN_H
-#define TORC_ADMIN_CHANGE_RECOVER_RUN_H
+#ifndef TORC_ADMIN_CLIENT_RECOVERY_RUN_H
+#define TORC_ADMIN_CLIENT_RECOVERY_RUN_H
 
-#include "admin/change/recover/plan.h"
+#include "admin/client/recovery/plan.h"
 #include "lib/access/record.h"
 
 struct admin_recover_run;
@@ -64,4 +64,4 @@ const struct cluster_map *admin_recover_run_map(const struct admin_recover_run *
 /* Replaces `record` by the newest access record that the run has seen, if there is a valid one. */
 void admin_recover_run_access(const struct admin_recover_run *run, struct access_record *record);
 
-#endif /* TORC_ADMIN_CHANGE_RECOVER_RUN_H */
+#endif /* TORC_ADMIN_CLIENT_RECOVERY_RUN_H */

@@ -1,13 +1,13 @@
 /*
- * admin/change/recover/drive -- carries the messages of a run between its state machine and the nodes, and shows
+ * admin/client/recovery/drive -- carries the messages of a run between its state machine and the nodes, and shows
  * the run's progress.
  */
-#ifndef TORC_ADMIN_CHANGE_RECOVER_DRIVE_H
-#define TORC_ADMIN_CHANGE_RECOVER_DRIVE_H
+#ifndef TORC_ADMIN_CLIENT_RECOVERY_DRIVE_H
+#define TORC_ADMIN_CLIENT_RECOVERY_DRIVE_H
 
 #include <stdio.h>
 
-#include "admin/change/recover/run.h"
+#include "admin/client/recovery/run.h"
 
 struct admin_recover_letter;
 
@@ -27,4 +27,4 @@ void admin_recover_driver_fini(struct admin_recover_driver *driver); /* It may b
  * run's text then says what it waits for. Prints the steps after the plan to `out`. */
 bool admin_recover_drive(struct admin_recover_driver *driver, uint64_t patience_ms, FILE *out);
 
-#endif /* TORC_ADMIN_CHANGE_RECOVER_DRIVE_H */
+#endif /* TORC_ADMIN_CLIENT_RECOVERY_DRIVE_H */

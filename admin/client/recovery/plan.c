@@ -1,4 +1,4 @@
-#include "admin/change/recover/plan.h"
+#include "admin/client/recovery/plan.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /*
- * admin/change/recover/round -- a set of questions to nodes that must all be answered. It says when each question is
+ * admin/client/recovery/round -- a set of questions to nodes that must all be answered. It says when each question is
  * due again, and finds the question to which an answer belongs. Pure.
  */
-#ifndef TORC_ADMIN_CHANGE_RECOVER_ROUND_H
-#define TORC_ADMIN_CHANGE_RECOVER_ROUND_H
+#ifndef TORC_ADMIN_CLIENT_RECOVERY_ROUND_H
+#define TORC_ADMIN_CLIENT_RECOVERY_ROUND_H
 
 #include <stdint.h>
 
@@ -48,4 +48,4 @@ struct admin_recover_question *admin_recover_round_find(struct admin_recover_rou
                                                         uint64_t id);
 struct admin_recover_question *admin_recover_round_first(struct admin_recover_round *round);
 
-#endif /* TORC_ADMIN_CHANGE_RECOVER_ROUND_H */
+#endif /* TORC_ADMIN_CLIENT_RECOVERY_ROUND_H */

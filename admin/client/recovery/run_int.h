@@ -1,13 +1,13 @@
 /*
- * admin/change/recover/run_int -- the state of a run. run.c takes it from step to step, and questions.c makes its
+ * admin/client/recovery/run_int -- the state of a run. run.c takes it from step to step, and questions.c makes its
  * messages.
  */
-#ifndef TORC_ADMIN_CHANGE_RECOVER_RUN_INT_H
-#define TORC_ADMIN_CHANGE_RECOVER_RUN_INT_H
+#ifndef TORC_ADMIN_CLIENT_RECOVERY_RUN_INT_H
+#define TORC_ADMIN_CLIENT_RECOVERY_RUN_INT_H
 
-#include "admin/change/recover/round.h"
-#include "admin/change/recover/run.h"
-#include "admin/change/recover/verdict.h"
+#include "admin/client/recovery/round.h"
+#include "admin/client/recovery/run.h"
+#include "admin/client/recovery/verdict.h"
 
 /* The topic of the present round. LOOK, CHOOSE and ELECT begin with LOOKS, and go on with MAP and ACCESS if a
  * survivor has newer ones than the run. MEMBERS and OPEN end with MAP. */
@@ -42,4 +42,4 @@ struct admin_recover_run {
 void admin_recover_question_send(const struct admin_recover_run *run,
                                  const struct admin_recover_question *question);
 
-#endif /* TORC_ADMIN_CHANGE_RECOVER_RUN_INT_H */
+#endif /* TORC_ADMIN_CLIENT_RECOVERY_RUN_INT_H */

@@ -75,12 +75,13 @@ void clock_peers_watch_gap(struct shard_clocks *clocks, const struct shard_clock
     }
 }
 
-/* The first pulses after a gap may have waited through the pause, and then they are as far behind as this node. */
+/* A pulse may have waited through this pause or a later one, and then it is as far behind as this node. So only the latest
+ * time that the peer can have counts. */
 static void clear_gap(struct shard_clocks *clocks, uint64_t reading_ms, uint64_t sent_after_ms,
                       uint64_t now_ms)
 {
     if (now_ms >= clocks->gap_ms + NOISE_MS && sent_after_ms >= clocks->gap_ms &&
-        offset_of(reading_ms, now_ms) <= clocks->offset_ms + SHARD_CLOCK_ERROR_MS)
+        offset_of(reading_ms, sent_after_ms) <= clocks->offset_ms + SHARD_CLOCK_ERROR_MS)
         clocks->gap_ms = 0;
 }
 

@@ -300,6 +300,23 @@ Test(clock_peers, one_peer_shows_that_a_wall_clock_has_only_jumped)
     }
 }
 
+/* The pulse has waited through a second pause. So it seems to be behind this node, although its sender is ahead. */
+Test(clock_peers, an_old_pulse_does_not_confirm_a_clock_that_stood_still)
+{
+    struct node *paused = &nodes[0];
+    start("abc");
+    moves_wall = false;
+    paused->is_away = nodes[2].is_away = true;
+    run(3500, -TURN_MS);
+    shard_clocks_heard(&paused->clocks, 1, paused->wall_ms, paused->now_ms);
+    const struct shard_clock_pulse pulse = {
+        .node = 2, .time_ms = true_ms, .sent_after_ms = paused->now_ms};
+    run(10000, 0);
+    shard_clocks_told(&paused->clocks, &pulse, paused->now_ms);
+    shard_clocks_heard(&paused->clocks, 2, true_ms, paused->now_ms);
+    cr_assert(shard_clocks_lack_time(&paused->clocks, paused->now_ms));
+}
+
 static void hear_lead(uint64_t lead_ms)
 {
     struct node *receiver = &nodes[1];

@@ -156,7 +156,7 @@ bool admin_bucket_delete(const char *location, enum admin_bucket_state state)
     bool good = marked == ADMIN_OBJECTS_EXISTS ||
                 (marked == ADMIN_OBJECTS_OK && delete_data(objects, NULL, NULL) &&
                  admin_objects_delete(objects, ADMIN_ARCHIVE_MANIFEST) == ADMIN_OBJECTS_OK) ||
-                admin_fail("%s", objects->failure);
+                admin_fail_false("%s", objects->failure);
     admin_objects_close(objects);
     return good;
 }
@@ -189,7 +189,7 @@ static bool put(struct admin_upload *upload, const char *name, struct base_bytes
 {
     upload->object_count++;
     return admin_objects_put(upload->objects, name, bytes) == ADMIN_OBJECTS_OK ||
-           admin_fail("%s", upload->objects->failure);
+           admin_fail_false("%s", upload->objects->failure);
 }
 
 bool admin_upload_users(struct admin_upload *upload, struct base_bytes users)

@@ -157,6 +157,7 @@ def settings():
     check("config unset databases", INTERRUPTS)
     agree("config unset request_timeout_ms", DOUBTFUL)
     check("limits --key-size-max 1KiB", INTERRUPTS)
+    check("quota set 0 1B", INTERRUPTS)
     harmless("limits --dir second --key-size-max 32KiB", "config set clients_max=900", "index add user: --detach")
     agree("index add user:1 --detach", DOUBTFUL)
     agree("index remove user:", INTERRUPTS)

@@ -70,7 +70,11 @@ def readiness_follows_the_life_of_a_process(cluster):
 
 
 def pages_have_all_metrics_and_no_byte_of_a_client(cluster):
+    cluster.settings["insecure"] = True  # It stores users without keys.
     cluster.create(count=1, shards=2)
+    # Some metrics exist only for each stored user, and for each quota.
+    cluster.admin("user", "set", "shop", "on", "nopass", "+get", "--yes", expect=0)
+    cluster.admin("quota", "set", 0, "1GiB", expect=0)
     client = cluster.client()
     before = scrape(cluster.http("router"))
     for _ in range(10):

@@ -24,8 +24,8 @@ READS = """
     status; status --verbose; hot; key key1; key absent; explain key1; txn list; txn show 1; verify;
     rehearse --lose 1; rehearse --lose 1,2; shard list; balance; ring show; ring plan; ring plan --weight 1=3;
     ring plan --by size; move list; move compare; ok-to-stop 1; ok-to-stop 1,2; node list; replica list;
-    recover --report; config get; limits; index list; user list; access list; standby verify; grow --watch;
-    history list absent; history check absent; node drain 9""".split(";")
+    recover --report; config get; limits; index list; user list; access list; standby verify;
+    grow --watch --timeout 1; history list absent; history check absent; node drain 9""".split(";")
 PLANS = """
     grow NEW; grow NEW --shards 5; shrink 4; shrink 3 --dead; replace 3 --with NEW; grow --cancel; shard add;
     shard add --count 2; shard remove 1; shard remove 9; rebalance; rebalance --weight 1=3;

@@ -78,11 +78,14 @@ static void transactions_send(struct redis_peer *client, unsigned coordinating, 
 }
 
 /* Ends the majority of shard 3 at a moment when shard 1 holds a lock for it. The nodes are first only
- * stopped, so that the test can try again. */
-static void kill_while_locked(struct cluster *cluster)
+ * stopped, so that the test can try again. Each try sends further transactions, or they could run out. */
+static void kill_while_locked(struct cluster *cluster, struct redis_peer writers[4], unsigned first,
+                              unsigned second)
 {
     pid_t pids[] = {cluster_process(cluster, "s4").pid, cluster_process(cluster, "s5").pid};
     for (bool is_locked = false; !is_locked;) {
+        for (size_t i = 0; i < 4; i++)
+            transactions_send(&writers[i], second, first, i);
         shell_await("txn list", "1,3");
         CLUSTER_CHECK(kill(pids[0], SIGSTOP) == 0 && kill(pids[1], SIGSTOP) == 0);
         is_locked = strstr(shell_admin(SHELL_ANY, "txn list"), "unknown") != NULL;
@@ -107,9 +110,8 @@ int main(void)
     for (size_t i = 0; i < 4; i++) {
         writers[i].fd = -1;
         redis_dial(&writers[i], cluster.port);
-        transactions_send(&writers[i], second, first, i);
     }
-    kill_while_locked(&cluster);
+    kill_while_locked(&cluster, writers, first, second);
     for (size_t i = 0; i < 4; i++)
         close(writers[i].fd);
     locks_hold_a_move_up(first);

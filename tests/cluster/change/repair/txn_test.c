@@ -64,12 +64,12 @@ static void locks_hold_a_move_up(unsigned locked_key)
     SHELL_SAYS(shell_admin(3, "txn show %s", id), "shard 1: prepared");
 }
 
-/* Starts a pipeline that lasts for seconds. With several of them the other shard mostly has a lock. */
+/* Starts a pipeline that outlasts a `txn list`. With several of them the other shard mostly has a lock. */
 static void transactions_send(struct redis_peer *client, unsigned coordinating, unsigned other,
                               size_t writer)
 {
     char command[96];
-    for (size_t i = writer * 1000; i < (writer + 1) * 1000; i++) {
+    for (size_t i = writer * 1000; i < writer * 1000 + 25; i++) {
         snprintf(command, sizeof(command),
                  "MULTI\r\nPING\r\nMSET {k%u}%zu a {k%u}%zu b\r\nEXEC\r\n", coordinating, i, other,
                  i);
@@ -86,7 +86,8 @@ static void kill_while_locked(struct cluster *cluster, struct redis_peer writers
     for (bool is_locked = false; !is_locked;) {
         for (size_t i = 0; i < 4; i++)
             transactions_send(&writers[i], second, first, i);
-        shell_await("txn list", "1,3");
+        if (strstr(shell_admin(SHELL_ANY, "txn list"), "1,3") == NULL)
+            continue;
         CLUSTER_CHECK(kill(pids[0], SIGSTOP) == 0 && kill(pids[1], SIGSTOP) == 0);
         is_locked = strstr(shell_admin(SHELL_ANY, "txn list"), "unknown") != NULL;
         int next = is_locked ? SIGKILL : SIGCONT;

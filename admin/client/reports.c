@@ -189,7 +189,6 @@ static const struct admin_router_report *router_read(struct admin_report_memory 
                                       {each->argument.data, each->argument.len},
                                       {each->address.data, each->address.len},
                                       {each->client_name.data, each->client_name.len},
-                                      each->id,
                                       each->age_ms,
                                       each->took_us,
                                       each->word_count,

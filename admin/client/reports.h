@@ -99,7 +99,7 @@ struct admin_user_report { /* UserReport */
 
 struct admin_slow_command { /* SlowCommand */
     struct base_bytes name, argument, address, client_name;
-    uint64_t id, age_ms, took_us;
+    uint64_t age_ms, took_us;
     uint32_t word_count, cause, group;
 };
 

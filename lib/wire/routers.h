@@ -16,7 +16,6 @@ enum {
     /* An unreachable router is a problem for so long. A pod that was replaced never comes back, and must not
      * keep the cluster degraded. */
     WIRE_ROUTER_MISSED_MS = 15 * 60 * 1000,
-    WIRE_SLOW_COMMAND_KEPT_MS = 15 * 60 * 1000,
     WIRE_ROSTER_SILENT_MS = 3000, /* A router that sends nothing for so long leaves the roster. */
 };
 

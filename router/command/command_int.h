@@ -14,6 +14,7 @@
 #include "router/command/activity.h"
 #include "router/command/command.h"
 #include "router/command/latency.h"
+#include "router/command/slowest.h"
 #include "router/command/slowlog.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
@@ -32,6 +33,7 @@ struct router_command_state {
     const struct base_allocator *allocator;
     const struct router_command_table *table;
     struct router_slowlog slowlog;
+    struct router_slowest slowest;
     struct router_latency latency;
     struct router_activity activity;
     struct monitor_histogram call_times[ROUTER_CLASS_COUNT];

@@ -1,11 +1,14 @@
 #include "router/command/slowest.h"
 
+#include <string.h>
+#include <strings.h>
+
 #include "lib/base/minmax.h"
 
-enum { SEARCHED_MAX = 1024, WORD_SIZE_MAX = 64 };
+enum { KEPT_MS = 15 * 60 * 1000, HALF_LIFE_MS = 60 * 1000 };
 
 /* Takes "*N" or "$N" and the end of its line off the text of an entry. */
-static size_t number_take(uint8_t **at)
+static size_t number_take(const uint8_t **at)
 {
     size_t number = 0;
     for ((*at)++; **at != '\r'; (*at)++)
@@ -14,57 +17,77 @@ static size_t number_take(uint8_t **at)
     return number;
 }
 
-static ProtobufCBinaryData word_take(uint8_t **at)
+static ProtobufCBinaryData word_take(const uint8_t **at, uint8_t *room)
 {
     const size_t size = number_take(at);
-    const ProtobufCBinaryData word = {base_min(size, WORD_SIZE_MAX), *at};
+    const ProtobufCBinaryData word = {base_min(size, ROUTER_SLOWEST_WORD_SIZE_MAX), room};
+    memcpy(room, *at, word.len);
     *at += size + 2;
     return word;
 }
 
-static Torc__Wire__SlowCommand command_of(const struct router_slowlog_entry *entry,
-                                          uint64_t unix_us)
+static uint64_t age_ms(const struct router_slow_call *call, uint64_t unix_us)
 {
-    Torc__Wire__SlowCommand slow = TORC__WIRE__SLOW_COMMAND__INIT;
-    uint8_t *at = entry->text.data;
-    slow.word_count = (uint32_t)number_take(&at);
-    for (size_t i = 0; i < slow.word_count; i++) {
-        const ProtobufCBinaryData word = word_take(&at);
-        if (i < 2)
-            *(i == 0 ? &slow.name : &slow.argument) = word;
-    }
-    slow.address = word_take(&at);
-    slow.client_name = word_take(&at);
-    slow.id = entry->id;
-    slow.age_ms = (unix_us - base_min(unix_us, entry->unix_us)) / 1000;
-    slow.took_us = entry->took_us;
-    slow.cause = wire_waits_longest(&entry->waits);
-    slow.group = entry->waits.group;
-    return slow;
+    return (unix_us - base_min(unix_us, call->unix_us)) / 1000;
 }
 
-void router_slowest_report(const struct router_slowlog *slowlog, uint64_t unix_us,
-                           struct router_slowest *room, Torc__Wire__RouterReport *report)
+/* The time that a newer call must have taken to get this one's place. It falls with age, or one outage would hide all
+ * later calls. */
+static uint64_t weight_us(const struct router_slow_call *call, uint64_t unix_us)
 {
-    const struct router_slowlog_entry *slowest[ROUTER_SLOWEST_MAX + 1];
-    size_t count = 0;
-    if (slowlog->count == 0 ||
+    return call->reported.took_us >> base_min(age_ms(call, unix_us) / HALF_LIFE_MS, 63);
+}
+
+/* The place of the calls with this name, else a free one, else the one that is easiest to get. */
+static struct router_slow_call *place_of(struct router_slowest *slowest, ProtobufCBinaryData name,
+                                         uint64_t unix_us)
+{
+    struct router_slow_call *lightest = slowest->calls;
+    for (struct router_slow_call *at = slowest->calls; at < slowest->calls + slowest->count; at++) {
+        if (at->reported.name.len == name.len &&
+            strncasecmp((const char *)at->words[0], (const char *)name.data, name.len) == 0)
+            return at;
+        if (weight_us(at, unix_us) < weight_us(lightest, unix_us))
+            lightest = at;
+    }
+    return slowest->count < ROUTER_SLOWEST_MAX ? &slowest->calls[slowest->count++] : lightest;
+}
+
+void router_slowest_add(struct router_slowest *slowest, const struct router_slowlog_entry *entry)
+{
+    uint8_t ignored[ROUTER_SLOWEST_WORD_SIZE_MAX];
+    const uint8_t *at = entry->text.data;
+    const size_t word_count = number_take(&at);
+    const uint8_t *first = at;
+    struct router_slow_call *call = place_of(slowest, word_take(&first, ignored), entry->unix_us);
+    if (entry->took_us < weight_us(call, entry->unix_us))
+        return;
+    Torc__Wire__SlowCommand *slow = &call->reported;
+    torc__wire__slow_command__init(slow);
+    slow->word_count = (uint32_t)word_count;
+    slow->name = word_take(&at, call->words[0]);
+    if (word_count > 1)
+        slow->argument = word_take(&at, call->words[1]);
+    for (size_t i = 2; i < word_count; i++)
+        (void)word_take(&at, ignored);
+    slow->address = word_take(&at, call->words[2]);
+    slow->client_name = word_take(&at, call->words[3]);
+    slow->took_us = entry->took_us;
+    slow->cause = wire_waits_longest(&entry->waits);
+    slow->group = entry->waits.group;
+    call->unix_us = entry->unix_us;
+}
+
+void router_slowest_report(struct router_slowest *slowest, uint64_t unix_us,
+                           Torc__Wire__RouterReport *report)
+{
+    if (slowest->count == 0 ||
         torc__wire__router_report__get_packed_size(report) > WIRE_ROUTER_REPORT_SIZE_MAX / 2)
         return;
-    for (size_t i = 0; i < slowlog->count && i < SEARCHED_MAX; i++) {
-        const struct router_slowlog_entry *entry = router_slowlog_at(slowlog, i);
-        if (entry->unix_us + UINT64_C(1000) * WIRE_SLOW_COMMAND_KEPT_MS < unix_us)
-            break;
-        size_t at = count;
-        for (; at > 0 && slowest[at - 1]->took_us < entry->took_us; at--)
-            slowest[at] = slowest[at - 1];
-        slowest[at] = entry;
-        count += count < ROUTER_SLOWEST_MAX;
+    report->slow_commands = slowest->recent;
+    for (struct router_slow_call *at = slowest->calls; at < slowest->calls + slowest->count; at++) {
+        at->reported.age_ms = age_ms(at, unix_us);
+        if (at->reported.age_ms <= KEPT_MS)
+            slowest->recent[report->n_slow_commands++] = &at->reported;
     }
-    for (size_t i = 0; i < count; i++) {
-        room->list[i] = command_of(slowest[i], unix_us);
-        room->pointers[i] = &room->list[i];
-    }
-    report->slow_commands = room->pointers;
-    report->n_slow_commands = count;
 }

@@ -1,7 +1,10 @@
 /*
- * router/command/slowest -- puts the slowest recent entries of SLOWLOG into the router's report, for the console.
+ * router/command/slowest -- keeps the slowest recent call of each command for the router's report, and so for the console.
  *
- * Whoever may read the nodes' status sees them. So they have only a command's first two words, and never a value.
+ * SLOWLOG cannot serve for that. The commands that waited behind a slow one take as long as it does, and they soon fill
+ * the ring. Here they share one place for each name.
+ *
+ * Whoever may read the nodes' status sees these calls. So they have only a command's first two words, and never a value.
  */
 #ifndef TORC_ROUTER_COMMAND_SLOWEST_H
 #define TORC_ROUTER_COMMAND_SLOWEST_H
@@ -9,14 +12,23 @@
 #include "lib/wire/routers.h"
 #include "router/command/slowlog.h"
 
-enum { ROUTER_SLOWEST_MAX = 4 };
+enum { ROUTER_SLOWEST_MAX = 12, ROUTER_SLOWEST_WORD_SIZE_MAX = 64 };
 
+/* All zero: empty. It points into itself, so it must not be moved. */
 struct router_slowest {
-    Torc__Wire__SlowCommand list[ROUTER_SLOWEST_MAX], *pointers[ROUTER_SLOWEST_MAX];
+    struct router_slow_call {
+        Torc__Wire__SlowCommand reported;
+        uint64_t unix_us;
+        uint8_t words[4][ROUTER_SLOWEST_WORD_SIZE_MAX];
+    } calls[ROUTER_SLOWEST_MAX];
+    size_t count;
+    Torc__Wire__SlowCommand *recent[ROUTER_SLOWEST_MAX];
 };
 
-/* The report then borrows from `room` and from the log. It gets none if it is large already. */
-void router_slowest_report(const struct router_slowlog *slowlog, uint64_t unix_us,
-                           struct router_slowest *room, Torc__Wire__RouterReport *report);
+/* Takes a new entry of SLOWLOG, unless slower calls hold the places that it could have. */
+void router_slowest_add(struct router_slowest *slowest, const struct router_slowlog_entry *entry);
+/* The report then borrows from `slowest`. It gets no calls if it is large already. */
+void router_slowest_report(struct router_slowest *slowest, uint64_t unix_us,
+                           Torc__Wire__RouterReport *report);
 
 #endif /* TORC_ROUTER_COMMAND_SLOWEST_H */

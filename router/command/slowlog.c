@@ -98,13 +98,13 @@ void router_slowlog_words_add(struct base_builder *words, const char *text)
     base_builder_fini(&old);
 }
 
-void router_slowlog_add(struct router_slowlog *slowlog,
+bool router_slowlog_add(struct router_slowlog *slowlog,
                         const struct router_slowlog_command *command)
 {
     if (!router_slowlog_keeps(slowlog, command->is_notable ? INT64_MAX : command->took_us))
-        return;
+        return false;
     if (command->words.size == 0)
-        return; /* SLOWLOG was off when the command began. */
+        return false; /* SLOWLOG was off when the command began. */
     if (slowlog->count == slowlog->entries_max) {
         slowlog->first = (slowlog->first + 1) % slowlog->entries_max;
         slowlog->count--;
@@ -119,6 +119,7 @@ void router_slowlog_add(struct router_slowlog *slowlog,
     base_builder_append(&entry->text, command->words);
     router_reply_bulk(&entry->text, command->address);
     router_reply_bulk(&entry->text, command->name);
+    return true;
 }
 
 void router_slowlog_clear(struct router_slowlog *slowlog)

@@ -56,8 +56,8 @@ struct router_slowlog_command {
     const struct wire_waits *waits; /* NULL: it has not waited. */
     bool is_notable;                /* It is recorded however quick it was. */
 };
-/* Records the command if it was slow enough. Replaces the oldest entry if there is no room. */
-void router_slowlog_add(struct router_slowlog *slowlog,
+/* Records the command if it was slow enough. Replaces the oldest entry if there is no room. Returns whether it did record. */
+bool router_slowlog_add(struct router_slowlog *slowlog,
                         const struct router_slowlog_command *command);
 /* Removes all entries. Their ids are not used again. */
 void router_slowlog_clear(struct router_slowlog *slowlog);

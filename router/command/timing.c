@@ -41,7 +41,9 @@ static void add_to_slowlog(struct router *router, const struct router_connection
         .waits = waits,
         .is_notable = is_notable,
     };
-    router_slowlog_add(&router->command_state->slowlog, &ended);
+    struct router_slowlog *slowlog = &router->command_state->slowlog;
+    if (router_slowlog_add(slowlog, &ended))
+        router_slowest_add(&router->command_state->slowest, router_slowlog_at(slowlog, 0));
 }
 
 static enum router_class class_of(const struct router_command *command)

@@ -316,8 +316,7 @@ void router_receive(struct router *router, const struct wire_envelope *envelope)
 size_t router_report(struct router *router, Torc__Wire__RouterReport *report)
 {
     Torc__Wire__RouterReport whole = *report;
-    struct router_slowest slowest;
-    router_slowest_report(&router->command_state->slowlog, router->unix_us, &slowest, &whole);
+    router_slowest_report(&router->command_state->slowest, router->unix_us, &whole);
     if (!router_users_are_stored(router))
         return router_courier_report(router->courier, &whole);
     whole.old_logins = router_logins_report(router);

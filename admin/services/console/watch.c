@@ -195,7 +195,8 @@ static void traffic_add(struct admin_watch *watch, json_t *state, uint64_t at_ms
     struct admin_client_source *sources =
         admin_client_sources(&watch->view.status, &routers, &count);
     ADMIN_JSON_SET(state, "traffic", admin_meter_look(&watch->meter, sources, count));
-    admin_slow_commands_add(watch->slow_commands, &routers, at_ms);
+    json_decref(watch->slow_commands);
+    watch->slow_commands = admin_slow_commands(&routers, at_ms);
     free(sources);
     admin_routers_free(&routers);
 }

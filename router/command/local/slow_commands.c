@@ -51,6 +51,7 @@ void router_local_slowlog_len(struct router_local *local)
 void router_local_slowlog_reset(struct router_local *local)
 {
     router_slowlog_clear(&local->router->command_state->slowlog);
+    local->router->command_state->slowest = (struct router_slowest){0};
     router_local_ok(local);
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "router/command/slowest.h"
 #include "tests/lib/counting.h"
 
 static struct counting counting;
@@ -143,5 +144,60 @@ Test(router_slowlog, its_size_can_change)
     cr_assert(router_slowlog_on(&slowlog));
     router_slowlog_fini(&slowlog);
     base_builder_fini(&out);
+    counting_fini(&counting);
+}
+
+static void slowest_add(struct router_slowest *slowest, struct router_slowlog *slowlog,
+                        const char *name, uint64_t at_s, uint64_t took_us)
+{
+    char words[64];
+    (void)snprintf(words, sizeof(words), "*3\r\n$%zu\r\n%s\r\n$1\r\nk\r\n$1\r\nv\r\n", strlen(name),
+                   name);
+    struct router_slowlog_command command = {.unix_us = at_s * 1000000,
+                                             .took_us = took_us,
+                                             .words = base_bytes_text(words),
+                                             .address = base_bytes_text("h:1"),
+                                             .name = base_bytes_text("me")};
+    cr_assert(router_slowlog_add(slowlog, &command));
+    router_slowest_add(slowest, router_slowlog_at(slowlog, 0));
+}
+
+/* 0: the report lacks the command. */
+static uint64_t reported_us(struct router_slowest *slowest, const char *name, uint64_t at_s)
+{
+    Torc__Wire__RouterReport report = TORC__WIRE__ROUTER_REPORT__INIT;
+    router_slowest_report(slowest, at_s * 1000000, &report);
+    for (size_t i = 0; i < report.n_slow_commands; i++) {
+        const Torc__Wire__SlowCommand *slow = report.slow_commands[i];
+        cr_assert(slow->argument.data[0] == 'k' && slow->address.len == 3 &&
+                  slow->client_name.len == 2);
+        if (base_bytes_equal(base_bytes_of(slow->name.data, slow->name.len), base_bytes_text(name)))
+            return slow->took_us;
+    }
+    return 0;
+}
+
+/* Slower commands come before KEYS, and those that waited behind it fill the ring. */
+Test(router_slowlog, reports_the_slowest_call_of_each_command)
+{
+    struct router_slowlog slowlog;
+    struct router_slowest slowest = {0};
+    router_slowlog_init(&slowlog, counting_init(&counting), 10, 2);
+    for (int i = 0; i < 50; i++)
+        slowest_add(&slowest, &slowlog, i % 2 == 0 ? "mset" : "MSET", 100, 3000);
+    slowest_add(&slowest, &slowlog, "KEYS", 101, 500);
+    for (int i = 0; i < 50; i++)
+        slowest_add(&slowest, &slowlog, "GET", 101, 501);
+    slowest_add(&slowest, &slowlog, "KEYS", 102, 20);
+    cr_assert(slowest.count == 3 && reported_us(&slowest, "KEYS", 102) == 500);
+
+    /* An outage takes all places, and gives them up within minutes. */
+    for (char name[2] = "a"; name[0] < 'a' + ROUTER_SLOWEST_MAX; name[0]++)
+        slowest_add(&slowest, &slowlog, name, 110, 4000);
+    cr_assert_eq(reported_us(&slowest, "KEYS", 110), 0);
+    slowest_add(&slowest, &slowlog, "KEYS", 300, 500);
+    cr_assert_eq(reported_us(&slowest, "KEYS", 1200), 500);
+    cr_assert_eq(reported_us(&slowest, "KEYS", 1201), 0);
+    router_slowlog_fini(&slowlog);
     counting_fini(&counting);
 }

@@ -334,7 +334,7 @@ static void watch_clocks(struct host *host, uint32_t node, uint64_t wall_ms, uin
     uint64_t missed_ms = shard_clock_watch(&host->clocks, clock, wall_ms, now);
     if (missed_ms == 0)
         return;
-    shard_node_clock_stood(host->node, now);
+    shard_node_clock_stood(host->node, missed_ms, now);
     /* Pulses that waited during the pause show one gap in many small steps. */
     if (now - host->gap.noticed_ms > HOST_CLOCK_LOG_MS)
         host->gap = (struct host_gap){.node = node, .noticed_ms = now};

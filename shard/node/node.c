@@ -287,11 +287,11 @@ const char *shard_node_no_time(const struct shard_node *node)
     return shard_clocks_is_cut_off(&node->core.clocks, node->core.now_ms) ? "" : node->core.no_time;
 }
 
-void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms)
+void shard_node_clock_stood(struct shard_node *node, uint64_t missed_ms, uint64_t now_ms)
 {
     shard_clocks_stood(&node->core.clocks, now_ms);
     node_set_time(&node->core, now_ms);
-    node_pubsub_clock_stood(node->pubsub);
+    node_pubsub_clock_stood(node->pubsub, missed_ms);
     for (size_t i = 0; i < node->core.replica_count; i++) {
         struct node_replica *replica = node->core.replicas[i];
         if (replica->consensus != NULL)

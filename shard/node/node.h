@@ -161,7 +161,7 @@ void shard_node_key_refused(struct shard_node *node, const uint8_t key[ACCESS_KE
                             const char *peer);
 
 /* Tells that the clock behind `now_ms` stood still for a while. Leases that this node holds end. */
-void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms);
+void shard_node_clock_stood(struct shard_node *node, uint64_t missed_ms, uint64_t now_ms);
 
 /* Begins a planned stop: hands over every leadership, and repeats hand-overs that fail. */
 void shard_node_stop(struct shard_node *node, uint64_t now_ms);

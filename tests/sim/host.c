@@ -454,10 +454,11 @@ bool host_knows_peer(const struct sim_host *host, uint32_t peer)
 static void watch_clocks(struct sim *sim, struct sim_host *host, uint32_t node, uint64_t wall_ms)
 {
     uint64_t now_ms = host_now_ms(sim, host);
-    if (shard_clock_watch(&host->clock_watch, node, wall_ms, now_ms) == 0)
+    uint64_t missed_ms = shard_clock_watch(&host->clock_watch, node, wall_ms, now_ms);
+    if (missed_ms == 0)
         return;
     sim->coverage->clock_stops_noticed++;
-    shard_node_clock_stood(host->node, now_ms);
+    shard_node_clock_stood(host->node, missed_ms, now_ms);
 }
 
 /* ---- Turns ---- */

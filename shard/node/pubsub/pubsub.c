@@ -44,6 +44,8 @@ struct node_pubsub {
     struct shard_sequencer sequencer;
     struct base_generation owner; /* The generation that has the state. None: there is none here. */
     uint64_t term_until_ms;
+    /* It may hand the state over until then: the term's end, less the time that the clock has missed. */
+    uint64_t kept_until_ms;
     uint64_t map_version;  /* The sequencer has seen it. */
     uint64_t resend_at_ms; /* For a state that belongs to another node by now. */
 };
@@ -97,14 +99,21 @@ void node_pubsub_free(struct node_pubsub *pubsub)
     base_free(pubsub->node->allocator, pubsub, sizeof(*pubsub));
 }
 
-static bool is_in_term(const struct node_pubsub *pubsub)
-{
-    return !base_generation_is_none(pubsub->owner) && pubsub->node->now_ms < pubsub->term_until_ms;
-}
-
 static bool is_sequencer(const struct node_pubsub *pubsub)
 {
-    return is_in_term(pubsub) && pubsub->owner.node == pubsub->node->config.id;
+    return pubsub->owner.node == pubsub->node->config.id &&
+           pubsub->node->now_ms < pubsub->term_until_ms;
+}
+
+/* Whether no other node can have begun without this state. */
+static bool is_state_current(const struct node_pubsub *pubsub)
+{
+    return !base_generation_is_none(pubsub->owner) && pubsub->node->now_ms < pubsub->kept_until_ms;
+}
+
+static bool may_hand_over(const struct node_pubsub *pubsub)
+{
+    return is_state_current(pubsub) && pubsub->owner.node == pubsub->node->config.id;
 }
 
 static uint32_t leader_node(const struct node_pubsub *pubsub)
@@ -175,7 +184,7 @@ static void confirm_receive(struct node_pubsub *pubsub, uint32_t from,
     answer.incarnation = question->incarnation;
     answer.asked_ms = question->asked_ms;
     follow(pubsub, generation, &answer);
-    bool gives = question->wants_state && is_sequencer(pubsub) &&
+    bool gives = question->wants_state && may_hand_over(pubsub) &&
                  base_generation_compare(generation, pubsub->owner) > 0 &&
                  !TORC_MUTANT(SEQUENCER_KEEPS_STATE);
     if (gives) {
@@ -225,7 +234,7 @@ static void leadership_follow(struct node_pubsub *pubsub)
         /* The publishers stay with the predecessor until its state is fetched, so none of them calls here. */
         pubsub->wanted_until_ms = node->now_ms + TERM_MS;
     }
-    if (!base_generation_is_none(pubsub->owner) && !is_in_term(pubsub) &&
+    if (!base_generation_is_none(pubsub->owner) && !is_state_current(pubsub) &&
         !base_generation_equal(pubsub->owner, pubsub->generation))
         state_drop(pubsub);
 }
@@ -281,14 +290,14 @@ static void confirmed_receive(struct node_pubsub *pubsub, uint32_t from,
         state_drop(pubsub);
         if (shard_sequencer_take_state(&pubsub->sequencer, answer->state, stream, now_ms))
             begin(pubsub);
-    } else if (!pubsub->has_begun && is_sequencer(pubsub)) { /* It has been elected again. */
+    } else if (!pubsub->has_begun && may_hand_over(pubsub)) { /* It has been elected again. */
         begin(pubsub);
     } else if (!pubsub->has_begun && pubsub->confirmed_ms > pubsub->free_ms) {
         state_drop(pubsub);
         begin(pubsub);
     }
     if (base_generation_equal(pubsub->owner, pubsub->generation))
-        pubsub->term_until_ms = pubsub->confirmed_ms - 1 + TERM_MS;
+        pubsub->term_until_ms = pubsub->kept_until_ms = pubsub->confirmed_ms - 1 + TERM_MS;
 }
 
 /* An idle cluster needs no sequencer. Returns when the next question is due. */
@@ -338,7 +347,8 @@ static bool submit_receive(struct node_pubsub *pubsub, struct shard_publisher_ad
                                pubsub->term_until_ms);
     else
         shard_sequencer_redirect(&pubsub->sequencer, from, body->submit,
-                                 is_in_term(pubsub) ? pubsub->owner.node : leader_node(pubsub));
+                                 is_state_current(pubsub) ? pubsub->owner.node
+                                                          : leader_node(pubsub));
     return true;
 }
 
@@ -449,9 +459,12 @@ uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
     return at_ms > node->now_ms ? at_ms : node->now_ms;
 }
 
-void node_pubsub_clock_stood(struct node_pubsub *pubsub)
+/* A message that has waited during the pause shows only a part of it, so the node stops serving at once. But a
+ * successor's question shows all the time that was missed before it was sent. Most gaps are only a quick message, and
+ * must not cost the state. */
+void node_pubsub_clock_stood(struct node_pubsub *pubsub, uint64_t missed_ms)
 {
-    /* It asks at once, since it cannot hand its state over without a term. */
+    pubsub->kept_until_ms -= base_earlier(missed_ms, pubsub->kept_until_ms);
     pubsub->term_until_ms = pubsub->confirmed_ms = pubsub->ask_at_ms = 0;
     memset(pubsub->voters, 0, sizeof(pubsub->voters));
 }
@@ -466,7 +479,7 @@ bool node_pubsub_is_drained(const struct node_pubsub *pubsub)
     const struct node_core *node = pubsub->node;
     uint32_t leader = leader_node(pubsub);
     bool has_successor =
-        is_in_term(pubsub) && pubsub->sequencer.count > 0 && leader != node->config.id;
+        is_state_current(pubsub) && pubsub->sequencer.count > 0 && leader != node->config.id;
     bool is_leaderless = leader == 0 && node_find_replica(node, CLUSTER_PLACEMENT_GROUP) != NULL;
     return pubsub->stop_until_ms == BASE_NEVER || node->now_ms >= pubsub->stop_until_ms ||
            is_leaderless || (!has_successor && wire_publisher_is_drained(node->publisher));

@@ -26,7 +26,7 @@ enum torc_status node_pubsub_receive(struct node_pubsub *pubsub, const struct no
 /* Call it after the replicas have run. Returns when it is due again. */
 uint64_t node_pubsub_turn(struct node_pubsub *pubsub);
 /* The monotonic clock has stood still, so a term may have ended unnoticed. */
-void node_pubsub_clock_stood(struct node_pubsub *pubsub);
+void node_pubsub_clock_stood(struct node_pubsub *pubsub, uint64_t missed_ms);
 
 void node_pubsub_stop(struct node_pubsub *pubsub);
 /* Whether a node that stops can exit without closing subscribers, or has waited long enough. */

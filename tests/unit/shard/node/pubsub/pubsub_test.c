@@ -45,6 +45,20 @@ Test(node_pubsub, a_rolling_restart_closes_no_subscriber)
     cr_assert_not(listener->is_closed[0]);
 }
 
+/* A quick message looks like a short pause. */
+Test(node_pubsub, a_small_gap_of_the_clock_does_not_cost_the_state)
+{
+    uint32_t node = trio_leader(two_trio, 0);
+    shard_node_stop(trio_node(two_trio, node), trio_now_ms(two_trio));
+    for (int ms = 0; ms < 20; ms++) {
+        shard_node_clock_stood(trio_node(two_trio, node), 15 /* missed_ms */,
+                               trio_now_ms(two_trio));
+        two_run(1);
+    }
+    two_run(3000);
+    exchange(0);
+}
+
 /* The routers still reach the old sequencer, so the new one must not confirm a subscription during its term. */
 Test(node_pubsub, a_deposed_sequencer_takes_no_message_that_would_be_missed)
 {

@@ -192,7 +192,7 @@ static void ticket_enqueue(struct wire_publisher *publisher, enum wire_item_kind
 static uint64_t ticket_add(struct wire_publisher *publisher, struct base_builder *keys,
                            uint64_t bits)
 {
-    uint64_t id = 2 * ++publisher->last_ticket | bits;
+    uint64_t id = 4 * ++publisher->last_ticket | bits;
     TORC_ASSERT(keys->size > 0);
     if (keys->size > KEYS_SIZE_MAX)
         base_builder_fini(keys);
@@ -214,6 +214,13 @@ uint64_t wire_publisher_ask(struct wire_publisher *publisher, struct base_builde
 uint64_t wire_publisher_ask_to_pass(struct wire_publisher *publisher, struct base_builder *keys)
 {
     return ticket_add(publisher, keys, WIRE_TICKET_PASSES);
+}
+
+uint64_t wire_publisher_ask_to_lead(struct wire_publisher *publisher, uint32_t group)
+{
+    struct base_builder keys = base_builder_empty(publisher->allocator);
+    base_put_le32(base_builder_grow(&keys, WIRE_TICKET_KEY_SIZE), group);
+    return ticket_add(publisher, &keys, WIRE_TICKET_OF_LEADER);
 }
 
 bool wire_publisher_may_commit(const struct wire_publisher *publisher, uint64_t ticket)

@@ -24,7 +24,8 @@ enum {
     WIRE_TICKET_SILENT_MS = 2000,
     WIRE_SESSION_CONFIRM_SIZE = 1 << 20, /* A router confirms its position after so many bytes. */
     WIRE_TICKET_KEY_SIZE = 4,
-    WIRE_TICKET_PASSES = 1, /* A bit in the number of a ticket. */
+    WIRE_TICKET_PASSES = 1, /* These are bits in the number of a ticket. */
+    WIRE_TICKET_OF_LEADER = 2,
 };
 
 struct wire_publisher; /* Opaque. */
@@ -46,6 +47,8 @@ void wire_ticket_add_key(struct base_builder *keys, struct base_bytes key);
 uint64_t wire_publisher_ask(struct wire_publisher *publisher, struct base_builder *keys);
 /* The same for an owner that holds locks or another ticket. Waiting tickets may wait for that owner, so it passes them. */
 uint64_t wire_publisher_ask_to_pass(struct wire_publisher *publisher, struct base_builder *keys);
+/* Asks for the ticket of a shard's leader. It excludes only the other leaders of that shard. */
+uint64_t wire_publisher_ask_to_lead(struct wire_publisher *publisher, uint32_t group);
 /* Whether the owner of the ticket may commit. It also may while no sequencer answers: its messages are then lost. */
 bool wire_publisher_may_commit(const struct wire_publisher *publisher, uint64_t ticket);
 /* Whether the end of a session has taken the ticket away. The messages of its commit must be added as lost. */

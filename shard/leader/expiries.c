@@ -6,7 +6,7 @@
 #include "shard/machine/rows/changes.h"
 
 /* A former leader that is cut off never learns what became of its entries, and its ticket holds writers up. */
-enum { GIVE_UP_MS = 3000 };
+enum { GIVE_UP_MS = 3000, PREDECESSOR_WAIT_MS = GIVE_UP_MS + 1000 };
 
 bool shard_expiries_are_on(const struct cluster_map *map)
 {
@@ -17,6 +17,13 @@ bool shard_expiries_are_on(const struct cluster_map *map)
 static bool is_on(const struct shard_expiries *expiries)
 {
     return expiries->publisher != NULL && shard_expiries_are_on(expiries->map);
+}
+
+/* Whether writes have events too, which must not pass those of expiries. */
+static bool is_ordered(const struct shard_expiries *expiries)
+{
+    enum { OF_WRITES = WIRE_KEYSPACE_BY_KEY - 1 - WIRE_KEYSPACE_EXPIRED };
+    return is_on(expiries) && wire_keyspace_is_on(expiries->map->keyspace_events, OF_WRITES);
 }
 
 /* ---- The ticket of a removal ---- */
@@ -51,6 +58,52 @@ void shard_expiries_proposed(struct shard_expiries *expiries, uint64_t slot)
         ticket_give_back(expiries);
 }
 
+/* ---- The ticket of the shard ---- */
+
+static void shard_ticket_give_back(struct shard_expiries *expiries)
+{
+    wire_publisher_give_back(expiries->publisher, expiries->shard_ticket);
+    expiries->shard_ticket = 0;
+}
+
+/* A leader also serves without a sequencer, and beside a predecessor that never ends. Events are lost then. */
+static void shard_ticket_follow(struct shard_expiries *expiries, uint64_t now_ms)
+{
+    struct wire_publisher *publisher = expiries->publisher;
+    if (!is_ordered(expiries) || (!expiries->leads && expiries->last_slot == 0)) {
+        shard_ticket_give_back(expiries);
+        expiries->waits_until_ms = expiries->lost_slot = 0;
+        expiries->lacks_ticket = false;
+        return;
+    }
+    if (wire_publisher_has_lost(publisher, expiries->shard_ticket)) {
+        expiries->lacks_ticket = true;
+        if (!wire_publisher_session(publisher)->is_down)
+            shard_ticket_give_back(expiries);
+    }
+    if (expiries->lacks_ticket)
+        expiries->lost_slot = expiries->last_slot;
+    if (expiries->leads && expiries->shard_ticket == 0)
+        expiries->shard_ticket = wire_publisher_ask_to_lead(publisher, expiries->group);
+    if (expiries->shard_ticket != 0 &&
+        wire_publisher_may_commit(publisher, expiries->shard_ticket)) {
+        expiries->lacks_ticket = wire_publisher_has_lost(publisher, expiries->shard_ticket);
+        expiries->waits_until_ms = 0;
+    } else if (expiries->waits_until_ms != 0 && now_ms >= expiries->waits_until_ms) {
+        wire_publisher_lose_events(publisher);
+        expiries->lacks_ticket = true;
+        expiries->waits_until_ms = 0;
+    }
+}
+
+bool shard_expiries_await_predecessor(const struct shard_expiries *expiries,
+                                      const struct consensus_info *info)
+{
+    return (expiries->waits_until_ms != 0 ||
+            !base_generation_equal(info->generation, expiries->generation)) &&
+           is_ordered(expiries);
+}
+
 /* ---- Entries ---- */
 
 void shard_expiries_follow(struct shard_expiries *expiries, const struct consensus_info *info,
@@ -58,12 +111,15 @@ void shard_expiries_follow(struct shard_expiries *expiries, const struct consens
 {
     expiries->leads = info->role == CONSENSUS_LEADER;
     if (expiries->leads) {
+        if (!base_generation_equal(info->generation, expiries->generation))
+            expiries->waits_until_ms = now_ms + PREDECESSOR_WAIT_MS;
         expiries->generation = info->generation;
         expiries->last_slot = info->last > info->applied ? info->last : 0;
         expiries->led_ms = now_ms;
     } else if (expiries->last_slot != 0 && now_ms >= expiries->led_ms + GIVE_UP_MS) {
         shard_expiries_end(expiries);
     }
+    shard_ticket_follow(expiries, now_ms);
 }
 
 void shard_expiries_applying(struct shard_expiries *expiries, const struct shard_apply *apply)
@@ -105,24 +161,27 @@ static uint64_t mark_awaited(const struct shard_expiries *expiries, uint64_t mar
 
 uint64_t shard_expiries_publish(struct shard_expiries *expiries)
 {
-    enum { OF_WRITES = WIRE_KEYSPACE_BY_KEY - 1 - WIRE_KEYSPACE_EXPIRED };
     uint64_t applied = shard_machine_applied_slot(expiries->machine);
     (void)list_publish(expiries, &expiries->removed,
                        wire_publisher_has_lost(expiries->publisher, expiries->ticket));
-    uint64_t mark = list_publish(expiries, &expiries->met, false /* is_lost */);
+    uint64_t mark = list_publish(expiries, &expiries->met, expiries->lost_slot != 0);
+    if (applied >= expiries->lost_slot)
+        expiries->lost_slot = 0;
     if (applied >= expiries->last_slot || expiries->is_replaced)
         expiries->last_slot = 0;
     if (expiries->ticket_slot != 0 &&
         (applied >= expiries->ticket_slot || expiries->last_slot == 0))
         ticket_give_back(expiries);
-    if (mark != 0 && wire_keyspace_is_on(expiries->map->keyspace_events, OF_WRITES))
+    if (!expiries->leads && expiries->last_slot == 0)
+        shard_ticket_give_back(expiries);
+    if (mark != 0 && is_ordered(expiries))
         expiries->met_mark = mark;
     return mark_awaited(expiries, expiries->met_mark);
 }
 
-bool shard_expiries_hold_votes(const struct shard_expiries *expiries)
+bool shard_expiries_hold_steps(const struct shard_expiries *expiries)
 {
-    return mark_awaited(expiries, expiries->votes_mark) != 0;
+    return mark_awaited(expiries, expiries->steps_mark) != 0;
 }
 
 /* ---- Answers ---- */
@@ -173,6 +232,7 @@ void shard_expiries_end(struct shard_expiries *expiries)
     if (expiries->last_slot != 0 && is_on(expiries))
         wire_publisher_lose_events(expiries->publisher);
     ticket_give_back(expiries);
+    shard_ticket_give_back(expiries);
     base_builder_fini(&expiries->removed);
     base_builder_fini(&expiries->met);
     base_builder_fini(&expiries->held);

@@ -53,7 +53,8 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
     service->expiries = (struct shard_expiries){.publisher = config->publisher,
                                                 .map = config->map,
                                                 .machine = machine,
-                                                .allocator = allocator};
+                                                .allocator = allocator,
+                                                .group = config->machine.group};
     service->upkeep.remover = (struct shard_remover){.allocator = allocator,
                                                      .expiries = &service->expiries,
                                                      .machine = machine,
@@ -376,6 +377,10 @@ static void admit_write(struct shard_service *service, const struct wire_request
         service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_INVALID);
         return;
     }
+    if (service->awaits_predecessor) {
+        service_answer_status(service, turn, route, WIRE_BUSY, request->number, 0);
+        return;
+    }
     if (service_admit_write(service, request, route, stamp, turn) &&
         !service_gate_takes(service, request, route, turn))
         service_start_write(service, request, route, turn);
@@ -430,6 +435,7 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
         service->entry_at_ms = BASE_NEVER;
         shard_throttle_begin(&service->throttle, &service->waiting, turn->now_ms);
     }
+    service->awaits_predecessor = shard_expiries_await_predecessor(&service->expiries, info);
     if (leads)
         shard_throttle_advance(&service->throttle, turn->now_ms);
     return leads;
@@ -652,8 +658,8 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
             service_recover_applied(service, outcome.number);
         else if (outcome.kind != SHARD_PART_FINISHED)
             shard_transactions_applied(service->txns, &outcome);
-        if (outcome.kind == SHARD_TXN_PREPARE && mark != 0)
-            service->expiries.votes_mark = mark;
+        if ((outcome.kind == SHARD_TXN_PREPARE || outcome.kind == SHARD_VNODE_MOVES) && mark != 0)
+            service->expiries.steps_mark = mark;
         bool unlocks = outcome.kind == SHARD_TXN_END || outcome.kind == SHARD_TXN_COMMIT ||
                        outcome.kind == SHARD_PART_FINISHED;
         if (unlocks)
@@ -705,7 +711,8 @@ bool shard_service_awaits_rows(const struct shard_service *service)
     return service->reads_parked > 0 || service->fetch.awaited != NULL ||
            service->walks.count > 0 || shard_moves_await_rows(service->moves) ||
            shard_remover_is_searching(&service->upkeep.remover) ||
-           service->expiries.held.size > 0 || shard_expiries_hold_votes(&service->expiries);
+           service->expiries.held.size > 0 || shard_expiries_hold_steps(&service->expiries) ||
+           service->expiries.waits_until_ms != 0;
 }
 
 /* ---- Other leaders, and status ---- */

@@ -148,6 +148,7 @@ struct shard_service {
     struct shard_listeners listeners;
     struct shard_feed *feed;
     struct shard_expiries expiries;
+    bool awaits_predecessor; /* As `expiries` said when the leadership was last followed. */
     struct shard_transactions *txns;
     struct shard_moves *moves;
     /* Measures how long clients' writes take: the slot and start of one entry. Slot 0: none now. */

@@ -122,7 +122,8 @@ static void refuse_all_but_transactions(struct shard_service *service, struct sh
  * written. */
 static bool may_act(const struct shard_service *service, const struct consensus_info *info)
 {
-    return info->serving && !info->transferring && !shard_group_is_stalled(service->group);
+    return info->serving && !info->transferring && !shard_group_is_stalled(service->group) &&
+           !shard_expiries_await_predecessor(&service->expiries, info);
 }
 
 /* Whether the waiting writes should be proposed now. If they wait for a time, notes it for the timer. */
@@ -250,8 +251,17 @@ static bool is_quiet(const struct shard_service *service)
     return shard_machine_applied_slot(service->machine) == info.last;
 }
 
+/* The next owner of a vnode would not wait for the events of its expired keys. */
+static uint64_t moves_wake_at(const struct shard_service *service)
+{
+    return shard_expiries_hold_steps(&service->expiries) ? BASE_NEVER
+                                                         : shard_moves_wake_at(service->moves);
+}
+
 static bool moves_are_due(const struct shard_service *service, uint64_t now_ms)
 {
+    if (shard_expiries_hold_steps(&service->expiries))
+        return false;
     return shard_moves_wake_at(service->moves) <= now_ms ||
            (shard_moves_wants_quiet(service->moves) && is_quiet(service));
 }
@@ -303,7 +313,7 @@ static void begin_to_act(struct shard_service *service, uint64_t now_ms)
 /* Votes leave only in this turn, which may have to wait for the events of expired keys. */
 static uint64_t txns_wake_at(const struct shard_service *service)
 {
-    return shard_expiries_hold_votes(&service->expiries)
+    return shard_expiries_hold_steps(&service->expiries)
                ? BASE_NEVER
                : shard_transactions_wake_at(service->txns);
 }
@@ -441,8 +451,7 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         wake_at = service->waiters.pass_at_ms;
     if (shard_reservations_wake_at(service->reservations) < wake_at)
         wake_at = shard_reservations_wake_at(service->reservations);
-    if (shard_moves_wake_at(service->moves) < wake_at)
-        wake_at = shard_moves_wake_at(service->moves);
+    wake_at = base_earlier(wake_at, moves_wake_at(service));
     if (shard_upkeep_wake_at(&service->upkeep, now_ms) < wake_at)
         wake_at = shard_upkeep_wake_at(&service->upkeep, now_ms);
     /* Upkeep can propose nothing now, and its timers would be due all the time. */

@@ -7,7 +7,7 @@
  *
  * Invariants:
  *   1. The stream has all messages behind the confirmed position of each receiving session.
- *   2. A session that ends with a granted ticket, or bound, leaves the notice of a loss in the stream.
+ *   2. A session that ends with a granted ticket on keys, or bound, leaves the notice of a loss in the stream.
  *   3. A router is told that its subscription is known only when each router with a lease has it in its sums.
  */
 #ifndef TORC_SHARD_NODE_PUBSUB_SEQUENCER_H

@@ -2,9 +2,15 @@
 
 #include "lib/wire/publisher.h"
 
+static bool is_of_leader(const struct shard_ticket *ticket)
+{
+    return (ticket->id & WIRE_TICKET_OF_LEADER) != 0;
+}
+
+/* A leader keeps its ticket for good, so no key may have the hash of its shard. */
 static uint64_t hash_at(const struct shard_ticket *ticket, size_t at)
 {
-    return base_get_le32(ticket->keys.data + at);
+    return base_get_le32(ticket->keys.data + at) | (uint64_t)is_of_leader(ticket) << 32;
 }
 
 static bool has(const struct base_hash_table *table, uint64_t hash)
@@ -69,7 +75,7 @@ bool shard_tickets_remove(struct shard_tickets *tickets, uint64_t session, uint6
         }
         for (size_t i = 0; at->is_granted && i < at->keys.size; i += WIRE_TICKET_KEY_SIZE)
             (void)base_hash_table_remove(&tickets->granted, hash_at(at, i), base_hash_number(0));
-        was_granted |= at->is_granted;
+        was_granted |= at->is_granted && !is_of_leader(at);
         tickets->size -= at->keys.size;
         tickets->has_changed = true;
         base_builder_fini(&at->keys);
@@ -90,25 +96,34 @@ static bool is_for_all(const struct shard_ticket *ticket)
     return ticket->keys.size == 0;
 }
 
+static bool is_first_for_keys(const struct shard_tickets *tickets,
+                              const struct shard_ticket *ticket)
+{
+    for (const struct shard_ticket *at = tickets->list; at < tickets->list + tickets->count; at++) {
+        if (!is_of_leader(at) && (at < ticket || at->is_granted))
+            return false;
+    }
+    return true;
+}
+
 void shard_tickets_grant(struct shard_tickets *tickets,
                          void (*granted)(void *context, uint64_t session), void *context)
 {
     struct base_hash_table awaited = base_hash_table_empty(tickets->granted.allocator);
-    bool all_are_awaited = false;
+    bool all_are_awaited = false, all_are_granted = false;
     for (size_t i = 0; tickets->has_changed && i < tickets->count; i++) {
         struct shard_ticket *ticket = &tickets->list[i];
-        if (!ticket->is_granted) {
-            bool is_next = (ticket->id & WIRE_TICKET_PASSES) != 0 ||
+        if (!ticket->is_granted && (!all_are_granted || is_of_leader(ticket))) {
+            bool is_next = (ticket->id & (WIRE_TICKET_PASSES | WIRE_TICKET_OF_LEADER)) != 0 ||
                            (!all_are_awaited && !meets(&awaited, ticket));
-            ticket->is_granted = is_for_all(ticket) ? i == 0 && tickets->granted.count == 0
+            ticket->is_granted = is_for_all(ticket) ? is_first_for_keys(tickets, ticket)
                                                     : is_next && !meets(&tickets->granted, ticket);
             keys_add(ticket->is_granted ? &tickets->granted : &awaited, ticket);
             if (ticket->is_granted)
                 granted(context, ticket->session);
         }
-        if (is_for_all(ticket) && ticket->is_granted)
-            break;
         all_are_awaited |= is_for_all(ticket);
+        all_are_granted |= is_for_all(ticket) && ticket->is_granted;
     }
     tickets->has_changed = false;
     base_hash_table_fini(&awaited);

@@ -2,7 +2,7 @@
  * shard/node/pubsub/tickets -- the sequencer's locks on keys (docs/understand/pubsub.md#tickets).
  *
  * Granted tickets have no key in common. A ticket also waits for the earlier waiting ones on its keys, unless its number
- * has the bit WIRE_TICKET_PASSES.
+ * has the bit WIRE_TICKET_PASSES. The tickets of leaders have shards in the place of keys, and meet no others.
  */
 #ifndef TORC_SHARD_NODE_PUBSUB_TICKETS_H
 #define TORC_SHARD_NODE_PUBSUB_TICKETS_H
@@ -40,7 +40,7 @@ bool shard_tickets_add(struct shard_tickets *tickets, uint64_t session, uint64_t
                        struct base_bytes keys) TORC_MUST_CHECK;
 /* Marks the newest ticket as granted by an earlier sequencer. */
 void shard_tickets_restore(struct shard_tickets *tickets);
-/* Removes the ticket if it exists, or with `id` 0 all of the session. Returns whether any was granted. */
+/* Removes the ticket if it exists, or with `id` 0 all of the session. Returns whether any on keys was granted. */
 bool shard_tickets_remove(struct shard_tickets *tickets, uint64_t session, uint64_t id);
 /* Grants the tickets that need not wait any longer, and calls `granted` for each. */
 void shard_tickets_grant(struct shard_tickets *tickets,

@@ -102,6 +102,25 @@ Test(shard_expiries, a_write_that_meets_an_expired_key_comes_after_its_event)
     cr_assert(expired != NULL && added > expired, "%s", listener->outputs[0]);
 }
 
+/* LPUSH has no event here, and so needs no ticket. Each node that it reaches is slow to reach the sequencer. */
+Test(shard_expiries, the_next_leader_answers_no_write_before_the_event_that_it_met)
+{
+    lead_beside_sequencer("k");
+    uint32_t group = trio_group_of(two_trio, "k"), first = trio_leader(two_trio, group);
+    cr_assert_str_eq(two_ask(writer, 0, "SET k 1 PX 100"), "+OK\r\n");
+    trio_lose(two_trio, WIRE_TYPE_RELAY);
+    two_run(200);
+    two_send(writer, 0, "LPUSH k a");
+    two_run(50);
+    trio_txn_lead(two_trio, group, first % 3 + 1);
+    two_run(300);
+    cr_assert_str_empty(writer->outputs[0]);
+    trio_lose(two_trio, 0);
+    cr_assert_str_eq(two_await(writer, 0), ":1\r\n");
+    two_run(100);
+    cr_assert(strstr(listener->outputs[0], ":expired") != NULL && !listener->is_closed[0]);
+}
+
 /* Only the coordinator's commit comes before the answer. So each of the keys takes its turn as the expired one. */
 Test(shard_expiries, a_write_to_several_shards_comes_after_the_event_of_an_expired_key)
 {

@@ -18,7 +18,7 @@ for argument in "$@"; do
     --resume) resume=1 ;;
     --stalls) all=1 stalls=1 ;;
     -*) refuse "test: there is no option $argument; there are --all, --long, --resume and --stalls, then Bazel targets such as //tests/unit/..." ;;
-    *) all=1 targets+=("$argument") ;;
+    *) targets+=("$argument") ;;
     esac
 done
 ((long || !resume)) || refuse "test: only a long run can be resumed: ./dev test --long --resume"
@@ -27,6 +27,8 @@ if ((${#targets[@]} == 0)); then
     whole_tree=1
     targets=("//...")
 fi
+# Named targets run in whichever tier they are. Only --all installs the programs of other tests, and adds the sanitizers.
+every_tier=$((all || !whole_tree))
 
 if ((all)); then
     install_for_all_tests
@@ -82,7 +84,7 @@ if ((long)); then
     bazel_flags+=(--test_env=TORC_REDIS_SERVERS="${TORC_REDIS_SERVERS:-$servers}")
 fi
 # Bazel caches a skipped test as passed, and would not repeat it once the missing program is installed.
-((resume == 0)) || bazel_flags+=(--nocache_test_results)
+((resume == 0 && all == every_tier)) || bazel_flags+=(--nocache_test_results)
 # Builds with sanitizers may run beside tests, so they get only idle time. Bazel gives each compiler a session of its own.
 sanitizer_flags=(--symlink_prefix=/ --copt=-wrapper --copt="$PWD/tools/idle.sh" --linkopt=-wrapper --linkopt="$PWD/tools/idle.sh")
 output_base=$(tools/bazel info output_base 2>/dev/null) || fail "bazel does not start: $(tools/bazel info 2>&1 | tail -5)"
@@ -147,7 +149,7 @@ labels_of() {
         expression+="${expression:+ + }$(tagged "$tag")"
     done
     expression="($expression)"
-    ((all)) || expression+=" - $(tagged repetitions)"
+    ((every_tier)) || expression+=" - $(tagged repetitions)"
     ((long)) || expression+=" - $(tagged long)"
     ((long)) || [[ $base == plain ]] || expression+=" - $(tagged slow) - $(tagged repetitions)"
     [[ " $* " == *" quick "* ]] || expression+=" - $(tagged quick)"
@@ -305,7 +307,7 @@ count_checks() {
 # Builds what the tiers need without sanitizers, and reports tests that are in no tier.
 run_build() {
     local started=$SECONDS failed_before=$failed stray
-    if ((all)); then
+    if ((every_tier)); then
         printf '%s\n' "${targets[@]}"
     else
         labels_of plain "${unit_tags[@]}" purity quick
@@ -402,7 +404,7 @@ fi
 # Many unit tests wait for a mock or a clock, so run more of them at once than there are processors.
 run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
 run_tier quick plain "$both" quick
-if ((all)); then
+if ((every_tier)); then
     # Tests that run alone leave the processors nearly idle. They come first, so that the build with sanitizers gets
     # that time, and does not slow down the later tiers.
     run_tier alone plain 1 exclusive
@@ -410,9 +412,9 @@ if ((all)); then
     run_tier process plain 6 process # They often wait. With more at once on two processors, some miss deadlines.
     ((whole_tree == 0)) || count_tidy
     ((whole_tree == 0)) || finish_asan_build
-    run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"
+    ((all == 0)) || run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"
     run_tier fuzz asan "$both" fuzz_replay
-    in_base asan shutdown >/dev/null 2>&1 || true
+    [[ ! -d $output_base-asan/server ]] || in_base asan shutdown >/dev/null 2>&1 || true
     ((long == 0)) || run_tier threads tsan "$both" tsan
     ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
 else
@@ -431,6 +433,7 @@ fi
 if ((${#skips[@]} > 0)); then
     echo
     printf 'SKIPPED  %s\n' "${skips[@]}"
+    ((all)) || echo "./dev deps installs the programs that the tests need."
 fi
 echo
 known=$(grep -s '^[^#]' tests/sim/known_failures.txt | sed 's/^/  /' || true)

@@ -208,6 +208,17 @@ enum torc_status node_hand_over_to(struct node_core *node, struct node_replica *
     return status;
 }
 
+bool node_hears_a_member(const struct node_core *node, const struct node_replica *replica)
+{
+    for (size_t i = 0; i < node->peer_count; i++) {
+        const struct node_peer *peer = &node->peers[i];
+        if (node->now_ms - peer->heard_ms < node->config.timing.election_timeout_ms &&
+            shard_group_member_on(replica->consensus, peer->id) != NULL)
+            return true;
+    }
+    return false;
+}
+
 bool node_replica_info(const struct node_core *node, uint32_t group,
                        struct consensus_info *ret_info)
 {

@@ -129,9 +129,12 @@ bool node_lags_for_handover(const struct node_replica *replica, uint32_t node);
  * the voter on that node lags too much. Otherwise the statuses of CONSENSUS_TRANSFER. */
 enum torc_status node_hand_over_to(struct node_core *node, struct node_replica *replica,
                                    uint32_t to_node, const char *why);
+#define NODE_STOP_WHY "this node stops"
 /* Describes the consensus of a group's replica; false: no replica of it runs here. */
 bool node_replica_info(const struct node_core *node, uint32_t group,
                        struct consensus_info *ret_info);
+/* Whether another member of the running replica's group was heard within an election timeout. */
+bool node_hears_a_member(const struct node_core *node, const struct node_replica *replica);
 /* Slot up to which the flushed state has the replica's entries. */
 uint64_t node_replica_flushed(const struct node_replica *replica);
 

@@ -75,7 +75,6 @@ bool node_hand_over(struct node_health *health, struct node_replica *replica,
 void node_handle_transfer(struct node_core *node, uint64_t route, const Torc__Wire__Place *place);
 
 /* stop.c */
-#define NODE_STOP_WHY "this node stops"
 void node_stop_begin(struct node_health *health);
 /* Whether the stop still waits for another leader of the replica's group. */
 bool node_stop_awaits(const struct node_health *health, const struct node_replica *replica);

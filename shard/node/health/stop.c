@@ -12,17 +12,6 @@
 /* Election timeouts: enough for a hand-over that fails, an election, and another hand-over. */
 enum { STOP_TIMEOUTS = 3 };
 
-static bool hears_a_member(const struct node_core *node, const struct node_replica *replica)
-{
-    for (size_t i = 0; i < node->peer_count; i++) {
-        const struct node_peer *peer = &node->peers[i];
-        if (node->now_ms - peer->heard_ms < node->config.timing.election_timeout_ms &&
-            shard_group_member_on(replica->consensus, peer->id) != NULL)
-            return true;
-    }
-    return false;
-}
-
 bool node_stop_awaits(const struct node_health *health, const struct node_replica *replica)
 {
     if (health->node->now_ms >= health->stop_until_ms || replica->state != NODE_REPLICA_RUNNING ||
@@ -31,7 +20,7 @@ bool node_stop_awaits(const struct node_health *health, const struct node_replic
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
     bool follows_a_leader = info.role == CONSENSUS_FOLLOWER && info.leader != 0;
-    return !follows_a_leader && hears_a_member(health->node, replica);
+    return !follows_a_leader && node_hears_a_member(health->node, replica);
 }
 
 void node_stop_begin(struct node_health *health)

@@ -433,6 +433,18 @@ static void publisher_turn(struct node_pubsub *pubsub)
                 submission.payload);
 }
 
+/* A transfer may make a node the leader while it stops. Nobody could then fetch its state, or take its last batch. */
+static void leadership_pass_on(struct node_pubsub *pubsub)
+{
+    struct node_core *node = pubsub->node;
+    struct consensus_info info;
+    if (node_pubsub_is_drained(pubsub) || !node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info))
+        return;
+    struct node_replica *replica = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
+    if (info.role == CONSENSUS_LEADER && !info.transferring && node_hears_a_member(node, replica))
+        (void)node_hand_over_to(node, replica, 0 /* any voter */, NODE_STOP_WHY);
+}
+
 uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
 {
     const struct node_core *node = pubsub->node;
@@ -444,6 +456,7 @@ uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
     if (!node_serves(node))
         return BASE_NEVER;
     leadership_follow(pubsub);
+    leadership_pass_on(pubsub);
     publisher_turn(pubsub);
     if (pubsub->map_version != node->map.version)
         shard_sequencer_follow_map(&pubsub->sequencer, &node->map, node->now_ms);
@@ -474,13 +487,15 @@ void node_pubsub_stop(struct node_pubsub *pubsub)
     pubsub->stop_until_ms = pubsub->node->now_ms + TERM_MS;
 }
 
+/* During each transfer a node knows no leader. So it gives up only if it hears nobody who could become one. */
 bool node_pubsub_is_drained(const struct node_pubsub *pubsub)
 {
     const struct node_core *node = pubsub->node;
-    uint32_t leader = leader_node(pubsub);
-    bool has_successor =
-        is_state_current(pubsub) && pubsub->sequencer.count > 0 && leader != node->config.id;
-    bool is_leaderless = leader == 0 && node_find_replica(node, CLUSTER_PLACEMENT_GROUP) != NULL;
-    return pubsub->stop_until_ms == BASE_NEVER || node->now_ms >= pubsub->stop_until_ms ||
-           is_leaderless || (!has_successor && wire_publisher_is_drained(node->publisher));
+    if (pubsub->stop_until_ms == BASE_NEVER || node->now_ms >= pubsub->stop_until_ms)
+        return true;
+    const struct node_replica *replica = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
+    if (replica != NULL && (replica->consensus == NULL || !node_hears_a_member(node, replica)))
+        return leader_node(pubsub) == 0 || wire_publisher_is_drained(node->publisher);
+    return !(is_state_current(pubsub) && pubsub->sequencer.count > 0) &&
+           wire_publisher_is_drained(node->publisher);
 }

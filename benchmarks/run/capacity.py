@@ -31,7 +31,7 @@ WORDS = (*PARTS, *OPS, *ROUTERS, *CHOICES)  # For --only, beside the sizes.
 SIZES, SIMULATED_SIZES, QUICK_SIMULATED_SIZES = (3, 6, 12), (3, 48, 256), (3, 48)
 QUOTA_PERCENT, SECONDS = 8, 2
 # A pipelined GET costs the router about as much CPU time as the nodes. So the quotas of the largest cluster together
-# must stay well below the CPU that the one router can get, and GETs run with this share of the quota (ADR 105).
+# must stay well below the CPU that the one router can get, and GETs run with this share of the quota.
 GET_QUOTA_SHARE = 3 / 8
 SATURATED = 0.9  # A node, a process or the machine is a limit if it uses so much of the CPU time that it can have.
 AIM = 3.6  # The rate of the largest cluster, in rates of the smallest.

@@ -1,5 +1,5 @@
 /*
- * install.pml -- a replica writes snapshots over its state, in batches and in table files (docs/adr/0016).
+ * install.pml -- a replica writes snapshots over its state, in batches and in table files (docs/understand/replicas.md#snapshots).
  *
  * One group on one node, with K keys and a state row. A write passes the gathered batch, the active memtable and
  * a sealed memtable before it is on the disk. A table file goes straight to the disk. The replica starts at slot 1,

@@ -1,6 +1,6 @@
 /*
  * log.pml -- the log: leader change, learning, durability, the barrier (docs/understand/consensus.md, "Electing" to
- * "Reading"; docs/adr/0005).
+ * "Reading").
  *
  * Three acceptors, ballots 1 to NB led by nodes 1, 0 and THIRD, slots 0 to S-1, at most NC crashes. Messages
  * are facts: once sent they may be taken at any time, any number of times, in any order, or never. Values: b
@@ -127,7 +127,7 @@ inline apply(a, s) {
 #endif
 }
 
-/* ADR 5: chosen, but applied only when the own record is synced too. */
+/* A slot is chosen, but applied only when the own record is synced too. */
 #ifdef BUG_UNLOGGED
 #define LOGGED(a, s) true
 #else

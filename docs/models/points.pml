@@ -1,5 +1,5 @@
 /*
- * points.pml -- the points of a history (docs/adr/0074-the-key-journal.md).
+ * points.pml -- the points of a history (docs/understand/history.md#the-key-journal).
  *
  * Two shards have one key each, and each key is a vnode. Key 0 moves to the other shard and back. One transaction
  * writes both keys, and shard 1 coordinates it. A shard is one log here. The recorder takes three cuts, and each

@@ -1,5 +1,5 @@
 /*
- * rounds.pml -- rounds and other requests take effect as on one server (docs/understand/rounds.md).
+ * rounds.pml -- rounds and other requests take effect as on one server (docs/understand/transactions.md#rounds).
  *
  * Keys 0 and 2 are in shard 0, and key 1 is in shard 1. Each round has an operation on key 0 and one on key 1.
  * Round 0 is a pipeline, which may only read key 0. The other rounds are MSETs. Each round names one of two ordering

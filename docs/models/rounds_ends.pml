@@ -1,5 +1,5 @@
 /*
- * rounds_ends.pml -- each round ends in the same way in all its shards (docs/understand/rounds.md).
+ * rounds_ends.pml -- each round ends in the same way in all its shards (docs/understand/transactions.md#rounds).
  *
  * Two rounds have a part in each of two shards, on the same keys, and name a third shard as their ordering shard.
  * A shard is one log. Any list that the ordering shard has ever had may come to a shard at any time, and any number of

@@ -1,5 +1,5 @@
 /*
- * stages.pml -- long transactions, which commit in parts (docs/understand/two-phase-commit.md).
+ * stages.pml -- long transactions, which commit in parts (docs/understand/long-transactions.md).
  *
  * Two shards have one key each, and each key has two pages. Two transactions add 1 to all four pages. A
  * part has one page, so a transaction needs two parts in each shard. A shard is one log here: the models of

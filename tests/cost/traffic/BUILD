@@ -116,7 +116,7 @@ torc_unit_test(
     deps = [":measure_kinds"],
 )
 
-# It prints the figures of docs/understand/rounds.md. The arguments are the numbers of nodes and routers.
+# It prints the figures of docs/understand/transactions.md#rounds. The arguments are the numbers of nodes and routers.
 [
     torc_program_test(
         name = name,

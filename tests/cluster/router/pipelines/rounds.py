@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Rounds with real processes (docs/understand/rounds.md): three routers, and a few hot keys in different shards.
+"""Rounds with real processes (docs/understand/transactions.md): three routers, and a few hot keys in different shards.
 
 Each client adds 1 to all keys in one MULTI. If two shards ran two rounds in different orders, or one ran only half of a
 round, the numbers in a reply would differ.

@@ -74,7 +74,7 @@ struct router_platform {
 
 enum { ROUTER_REPLIES_SIZE_MAX = 32 << 20, ROUTER_NAME_SIZE = 256 };
 
-/* The range of client ids (ADR 124). No id is left of one that a client has cut to 32 bits, and Lua prints numbers
+/* The range of client ids (docs/understand/routers.md). No id is left of one that a client has cut to 32 bits, and Lua prints numbers
  * with 14 digits exactly. */
 #define ROUTER_CLIENT_ID_MIN (UINT64_C(1) << 32)
 #define ROUTER_CLIENT_ID_END UINT64_C(100000000000000)

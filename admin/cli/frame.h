@@ -1,5 +1,5 @@
 /*
- * admin/cli/frame -- stands between the plan of a command and its first change (docs/adr/0136-one-frame-for-harm.md).
+ * admin/cli/frame -- stands between the plan of a command and its first change (docs/understand/deployment.md#commands-that-can-do-harm).
  *
  * The table in admin/main/commands.c declares the traits of each command. From them the frame gives the command
  * --dry-run, --yes and --json, and a paragraph of its help. The command itself only plans, names each harm, and

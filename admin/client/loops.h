@@ -1,6 +1,6 @@
 /*
  * admin/client/loops -- chooses the remedy for a loop that is saturated while its machine has idle CPUs
- * (docs/adr/0104-machines-size-themselves.md).
+ * (docs/understand/deployment.md#sizing-a-machine).
  */
 #ifndef TORC_ADMIN_CLIENT_LOOPS_H
 #define TORC_ADMIN_CLIENT_LOOPS_H

@@ -1,6 +1,6 @@
 /*
  * admin/client/numbers -- chooses the numbers of new nodes, and has the nodes store them
- * (docs/understand/identity.md).
+ * (docs/understand/node.md#ids).
  */
 #ifndef TORC_ADMIN_CLIENT_NUMBERS_H
 #define TORC_ADMIN_CLIENT_NUMBERS_H

@@ -1,6 +1,6 @@
 /*
  * lib/access/lease -- the times of a router's lease on its copy of the users
- * (docs/understand/cluster-map.md#leases-on-the-users).
+ * (docs/understand/security.md#leases-on-the-users).
  */
 #ifndef TORC_LIB_ACCESS_LEASE_H
 #define TORC_LIB_ACCESS_LEASE_H

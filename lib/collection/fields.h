@@ -1,5 +1,5 @@
 /*
- * lib/collection/fields -- the expiries of a hash's fields (docs/adr/0066-expiry-of-fields.md).
+ * lib/collection/fields -- the expiries of a hash's fields (docs/understand/time.md#fields-of-hashes).
  *
  * The first tree has all fields, also the expired ones that are not removed yet, and elements.h shows them all.
  * The second tree has two items for each field with an expiry. Those by time come first:

@@ -1,5 +1,5 @@
 /*
- * lib/collection/long_string -- a string that has grown beyond value_size_max (docs/adr/0134-long-strings.md).
+ * lib/collection/long_string -- a string that has grown beyond value_size_max (docs/understand/values.md#long-strings).
  *
  * The head has its length. The first tree maps the number of a *piece* to its bytes. A piece has twice the page size,
  * also at the end of the string, where zeros fill it. A piece of zeros has no item, and a piece of ones has an item

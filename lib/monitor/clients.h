@@ -1,6 +1,6 @@
 /*
  * lib/monitor/clients -- counts the latency and the errors that clients get, for `torc-admin status` and the console
- * (docs/understand/routers.md#what-clients-get).
+ * (docs/understand/health.md#what-clients-get).
  */
 #ifndef TORC_LIB_MONITOR_CLIENTS_H
 #define TORC_LIB_MONITOR_CLIENTS_H

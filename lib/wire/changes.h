@@ -1,6 +1,6 @@
 /*
  * lib/wire/changes -- a report of a leader: which keys the entries of some slots have changed
- * (docs/understand/changes.md).
+ * (docs/understand/reads.md#reads-from-the-routers-cache).
  *
  * A report has the form of a WIRE_DONE answer with one result of the kind BYTES. Its number is that of the
  * SUBSCRIBE which it answers, or 0 if the leader has sent it by itself. The result's bytes are the changes. Each

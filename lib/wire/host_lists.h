@@ -1,5 +1,5 @@
 /*
- * lib/wire/host_lists -- the list of routers that each client host has last fetched (ADR 100).
+ * lib/wire/host_lists -- the list of routers that each client host has last fetched (docs/understand/clients.md#the-cluster-port).
  *
  * A client may fetch the slots from one router, and count keys on another, or after that router has restarted. So each
  * router with a cluster port and each voter of shard 0 has this table, and they exchange its changes with the roster.

@@ -1,5 +1,5 @@
 /*
- * lib/wire/round -- encodes the values of the operations of rounds (docs/understand/rounds.md).
+ * lib/wire/round -- encodes the values of the operations of rounds (docs/understand/transactions.md#rounds).
  *
  * Each operation of a round has a *position*: its number among all operations of the round, from 0. A *cut* is a range
  * of positions that do not run. All integers are little-endian.

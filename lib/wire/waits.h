@@ -1,6 +1,6 @@
 /*
  * lib/wire/waits -- the causes for which a request waits, and how a node tells them to a router
- * (docs/run/troubleshooting.md#slow-commands, docs/adr/0056-slow-requests-explain-themselves.md).
+ * (docs/run/troubleshooting.md#slow-commands, docs/understand/health.md#slow-commands).
  *
  * Reply.waits has a run for each stretch of slow answers that have waited alike:
  *

@@ -41,7 +41,7 @@ void raft_truncate(struct replica *replica, uint64_t slot)
  *
  * The first undecided record is not compared, since the record before it may be gone: a snapshot or
  * the state has replaced it. Its term shows whether it continues the decided entries, unless it is
- * a barrier. A stale barrier does no harm (docs/understand/raft.md, "Truncating").
+ * a barrier. A stale barrier does no harm (docs/understand/consensus.md#truncating).
  */
 void raft_log_recover(struct replica *replica)
 {

@@ -1,5 +1,5 @@
 /*
- * paxos/raft/raft -- Raft behind consensus.h. docs/understand/raft.md has the rules.
+ * paxos/raft/raft -- Raft behind consensus.h. docs/understand/consensus.md#raft has the rules.
  *
  * The paper's words, and the fields that hold them:
  *

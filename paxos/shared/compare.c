@@ -1,5 +1,5 @@
 /*
- * Notices that two replicas have decided different entries (docs/adr/0080-contradicted-logs.md). Consensus rules
+ * Notices that two replicas have decided different entries (docs/understand/node.md#contradicted-logs). Consensus rules
  * that out only while disks keep what they have synced. A voter on an older copy of its disk can help to elect a leader
  * that lacks decided entries, and that leader puts its barrier into one of their slots. So replicas compare barriers.
  *

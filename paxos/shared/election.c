@@ -12,7 +12,7 @@
  *
  * Each vote needs a sync, which may take much longer than the election timeout. A new try would only queue
  * more syncs behind that one. So the timers do not count the time in which a vote is being stored: the voter
- * neither stands nor supports a canvass meanwhile, and tells its candidate to wait (ADR 113).
+ * neither stands nor supports a canvass meanwhile, and tells its candidate to wait (docs/understand/consensus.md#slow-logs).
  */
 #include "paxos/shared/replica_int.h"
 

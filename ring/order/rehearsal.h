@@ -1,6 +1,6 @@
 /*
  * ring/order/rehearsal -- takes all steps of an order on a copy of the map, so that an operator sees what the cluster will
- * do (docs/adr/0138-plans-are-rehearsed.md). Pure.
+ * do (docs/understand/balancing.md#rehearsals). Pure.
  *
  * One plan cannot tell that. A cancel first gives up moves, repairs place the replicas of dead nodes, and each step plans
  * anew. In the rehearsal copies take no time, sizes and loads stay as they are, and unreachable nodes return unless the

@@ -1,6 +1,6 @@
 /*
  * router/cache/feed -- subscribes to the changed keys of every group, and knows up to when the router has heard
- * of all of them (docs/understand/changes.md).
+ * of all of them (docs/understand/reads.md#reads-from-the-routers-cache).
  *
  * The reports of a leader form a *chain*: each begins at the slot at which the one before has ended. The answer
  * to a SUBSCRIBE is a report too, and a linearizable read. If it continues the chain, the router has heard of every

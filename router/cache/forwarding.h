@@ -1,5 +1,5 @@
 /*
- * router/cache/forwarding -- invalidations for a REDIRECT to a client of another router (ADR 124).
+ * router/cache/forwarding -- invalidations for a REDIRECT to a client of another router (docs/understand/routers.md#client-ids).
  *
  * The relays may lose them, and a lost one would leave a stale value for ever. So each message names the one before
  * it, and the sender sends at least two per second. The receiving router tells its client to forget everything after

@@ -1,6 +1,6 @@
 /*
  * router/command/share -- the slots whose keys this router lists, counts and notifies of on its cluster port
- * (ADR 100). Cluster clients ask all masters and add up the replies, so the shares of all routers have each key once.
+ * (docs/understand/clients.md). Cluster clients ask all masters and add up the replies, so the shares of all routers have each key once.
  */
 #ifndef TORC_ROUTER_COMMAND_SHARE_H
 #define TORC_ROUTER_COMMAND_SHARE_H

@@ -1,5 +1,5 @@
 /*
- * router/connection/remote -- messages to other routers: to the one that has a client, or to all (ADR 124).
+ * router/connection/remote -- messages to other routers: to the one that has a client, or to all (docs/understand/routers.md#client-ids).
  *
  * A router counts its client ids from a random number on. It has a topic for each block of ids that it uses, so the
  * relays bring it the messages for those ids, and other routers know that the block has an owner. Like published

@@ -74,7 +74,7 @@ struct router_request {
     uint8_t lane_kind;             /* enum router_lane_kind, by its operations alone. */
     bool writes;                   /* An operation may change something. */
     struct value_cost cost;        /* The cost of its operations, if it is not whole. */
-    /* The request was sent, and contains its last time (docs/understand/requests.md). Its bytes
+    /* The request was sent, and contains its last time (docs/understand/writes.md#retries). Its bytes
      * never change again, since all copies must be equal. */
     bool stamped;
     int64_t clock_lead_ms; /* The group's clock minus the courier's, as that last time assumes. */

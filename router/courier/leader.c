@@ -177,7 +177,7 @@ static void echo_take(const struct router_courier *courier, struct router_group 
 }
 
 /* A process that answers a HELLO from after the first message of another is the newer one, whatever its number. The
- * other has run on a copy of the node's directory, whose starts count too (docs/adr/0110-the-handshake-compares-lineage.md). */
+ * other has run on a copy of the node's directory, whose starts count too (docs/understand/node.md#older-copies-of-a-disk). */
 static void copy_forget(struct router_group *group, const struct wire_envelope *envelope,
                         const Torc__Wire__Welcome *welcome)
 {

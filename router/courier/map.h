@@ -48,7 +48,7 @@ struct router_map {
     enum wire_mark mark;      /* Its kind. */
     bool has_leases;          /* Leaders answer reads without a round anyway. */
     bool
-        has_rounds; /* docs/understand/rounds.md. Not with three-phase commit, which is there to be seen. */
+        has_rounds; /* docs/understand/transactions.md#rounds. Not with three-phase commit, which is there to be seen. */
     uint32_t keyspace_events; /* enum wire_keyspace_class. */
     struct cluster_quotas quotas;
     struct cluster_config config; /* Empty if this version cannot read the stored settings. */

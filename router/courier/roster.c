@@ -153,7 +153,7 @@ static bool is_recent(const struct router_roster *roster, uint64_t asked_us)
 }
 
 /* A router that no voter answers may be missing from the lists that clients get meanwhile. So it must not come
- * back with its old rank: a new rank makes the other routers tell their clients of it (ADR 100). */
+ * back with its old rank: a new rank makes the other routers tell their clients of it (docs/understand/clients.md#the-cluster-port). */
 void router_roster_turn(struct router_roster *roster, uint64_t now_us, uint64_t unix_us)
 {
     roster->now_us = now_us;

@@ -1,6 +1,6 @@
 /*
  * router/courier/users_lease -- keeps a lease on the copy of the users, from a majority of the placement group's voters
- * (docs/understand/cluster-map.md#leases-on-the-users).
+ * (docs/understand/security.md#leases-on-the-users).
  */
 #include "lib/access/lease.h"
 #include "router/courier/courier_int.h"

@@ -1,5 +1,5 @@
 /*
- * router/dispatch/embedded -- a router inside libtorc (docs/adr/0068-commands-in-libtorc.md).
+ * router/dispatch/embedded -- a router inside libtorc (docs/understand/clients.md#libtorc).
  *
  * It borrows the library's courier and relay, so it has no connections to nodes of its own. It runs only
  * commands on keys, so it needs neither users nor Lua. The library drives it by router/router.h, with

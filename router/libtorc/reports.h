@@ -1,6 +1,6 @@
 /*
  * router/libtorc/reports -- tells one node every second what the program's calls have got, if any have ended
- * (docs/understand/routers.md#what-clients-get).
+ * (docs/understand/health.md#what-clients-get).
  */
 #ifndef TORC_ROUTER_LIBTORC_REPORTS_H
 #define TORC_ROUTER_LIBTORC_REPORTS_H

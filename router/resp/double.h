@@ -1,5 +1,5 @@
 /*
- * router/resp/double -- the text of a double in a reply (ADR 127). Both forms read back as the very same double.
+ * router/resp/double -- the text of a double in a reply (docs/understand/clients.md). Both forms read back as the very same double.
  */
 #ifndef TORC_ROUTER_RESP_DOUBLE_H
 #define TORC_ROUTER_RESP_DOUBLE_H

@@ -1,5 +1,5 @@
 /*
- * router/resp/version -- which replies go with a reported version of Redis (ADR 127).
+ * router/resp/version -- which replies go with a reported version of Redis (docs/understand/clients.md#the-reported-version).
  */
 #ifndef TORC_ROUTER_RESP_VERSION_H
 #define TORC_ROUTER_RESP_VERSION_H

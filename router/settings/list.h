@@ -17,7 +17,7 @@
 
 #include "lib/base/settings_list.h"
 
-/* The version of Redis that routers report (docs/adr/0071-the-reported-version.md). */
+/* The version of Redis that routers report (docs/understand/clients.md#the-reported-version). */
 #define ROUTER_REDIS_VERSION "8.6.0"
 
 #define ROUTER_MASTER_NAME "mymaster"

@@ -1,7 +1,7 @@
 /*
  * shard/driver/events -- looks at the node once a second, and logs what has changed: who is silent, which
  * shards have no leader, who leads and why, replacements, snapshots, and this node's own troubles.
- * docs/adr/0028 says why the node is looked at, and does not report.
+ * docs/understand/health.md#the-log says why the node is looked at, and does not report.
  */
 #ifndef TORC_SHARD_DRIVER_EVENTS_H
 #define TORC_SHARD_DRIVER_EVENTS_H

@@ -1,6 +1,6 @@
 /*
  * shard/driver/format -- `torc-shard format`: makes a data directory, once
- * (docs/understand/identity.md).
+ * (docs/understand/node.md#ids).
  */
 #ifndef TORC_SHARD_DRIVER_FORMAT_H
 #define TORC_SHARD_DRIVER_FORMAT_H

@@ -1,5 +1,5 @@
 /*
- * shard/driver/identity -- which node this process is, and where it runs (docs/understand/identity.md).
+ * shard/driver/identity -- which node this process is, and where it runs (docs/understand/node.md#ids).
  *
  * The node's number is in the superblock. A directory that was formatted without one has 0 there, until a
  * tool gives the node a number. Versions that need the setting `node` refuse such a directory, because

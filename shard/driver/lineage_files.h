@@ -1,6 +1,6 @@
 /*
  * shard/driver/lineage_files -- the two files by which nodes recognize an older copy of a data directory
- * (docs/adr/0110-the-handshake-compares-lineage.md). DIR/lineage says which start wrote which batches of this node's
+ * (docs/understand/node.md#older-copies-of-a-disk). DIR/lineage says which start wrote which batches of this node's
  * log. DIR/seen has what this node has seen of its peers' logs. A node runs without either file, and then notices less.
  */
 #ifndef TORC_SHARD_DRIVER_LINEAGE_FILES_H

@@ -1,6 +1,6 @@
 /*
  * shard/driver/rebuild -- repairs a node with a damaged data directory, without an operator
- * (docs/adr/0018-a-damaged-node-is-removed-before-it-is-emptied.md).
+ * (docs/understand/node.md#a-damaged-node).
  *
  *     a thread orders a successor on this node for each of its replicas
  *         ──▶ each group removes the old replica, and the map gets a new id that nobody has used

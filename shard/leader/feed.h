@@ -1,5 +1,5 @@
 /*
- * shard/leader/feed -- reports changed keys to the routers that have subscribed (docs/understand/changes.md).
+ * shard/leader/feed -- reports changed keys to the routers that have subscribed (docs/understand/reads.md#reads-from-the-routers-cache).
  *
  * Each report begins at the slot at which the one before it has ended. So a router notices by itself that it has
  * missed one, and the leader may lose a report, or forget a router, at any time. Without subscribers the feed

@@ -1,6 +1,6 @@
 /*
  * shard/leader/gap -- leaves a gap between two long transactions, in which the short requests that have waited
- * get their keys (docs/understand/two-phase-commit.md#long-transactions).
+ * get their keys (docs/understand/long-transactions.md).
  *
  * A request on several keys holds no lock while it waits, and a refused one has no place in any queue. Long
  * transactions that follow each other would never leave it a moment with all its keys free. So once a stage commits

@@ -2,7 +2,7 @@
  * shard/leader/next_entry -- decides when the waiting writes become an entry. Pure.
  *
  * An entry costs each replica a sync and several wake-ups, however few writes it has. So writes wait for others,
- * but only while that saves much work, or costs them little time (docs/adr/0004-writes-share-an-entry.md):
+ * but only while that saves much work, or costs them little time (docs/understand/writes.md#when-the-next-entry-goes):
  *
  *   what waits                         the entry goes
  *   enough for a full entry            at once

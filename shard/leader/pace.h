@@ -4,7 +4,7 @@
  * Each unit of load that clients add is a debt of two units, and removals pay the debt off. So a backlog
  * shrinks even while clients write as fast as they can. The debt decides how much the next entry removes,
  * and whether writers have to wait. A backlog alone is no debt: a mass expiry, or the deletion of a huge
- * collection, goes in small entries and slows nobody down (docs/adr/0046-removal-keeps-pace.md).
+ * collection, goes in small entries and slows nobody down (docs/understand/time.md#keeping-pace).
  */
 #ifndef TORC_SHARD_LEADER_PACE_H
 #define TORC_SHARD_LEADER_PACE_H

@@ -1,5 +1,5 @@
 /*
- * shard/leader/service_rounds -- keeps the parts of rounds from starving other work (docs/understand/rounds.md).
+ * shard/leader/service_rounds -- keeps the parts of rounds from starving other work (docs/understand/transactions.md#rounds).
  *
  * A busy key always has some part, so nothing may wait for a moment without one. A request on a single key waits only
  * for the parts that had the key when the request came. For all other work, the leader refuses new operations of parts.

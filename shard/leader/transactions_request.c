@@ -71,7 +71,7 @@ struct wire_request txns_read_kept(struct base_bytes bytes)
 }
 
 /* Returns the vnode that keeps the request's record: that of the first written key
- * (docs/understand/requests.md). */
+ * (docs/understand/writes.md#retries). */
 static uint32_t record_vnode(const struct shard_transactions *txns,
                              const struct wire_request *request)
 {

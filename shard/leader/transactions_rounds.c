@@ -1,5 +1,5 @@
 /*
- * Ends the rounds whose routers are late (docs/understand/rounds.md, "When a process is lost").
+ * Ends the rounds whose routers are late (docs/understand/transactions.md#when-a-process-is-lost).
  *
  * The leader of the ordering group answers the questions of other leaders, and sends the list of an overdue round until
  * all its groups have logged it. All answers come from facts of the applied state that never change again. So a deposed

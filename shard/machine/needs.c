@@ -13,7 +13,7 @@
 
 /*
  * Names the rows that a request or an entry will read, so that those that are not in memory come from
- * the disk together, and before anything has changed (docs/adr/0023-rows-are-fetched-beside-the-loop.md).
+ * the disk together, and before anything has changed (docs/understand/storage.md#rows-that-are-not-in-memory).
  *
  * All this is only a hint. If a row is not named here, the loop waits for the disk when the entry reads
  * it, and the result is the same. A write reads too: the sums need the row that it replaces (run.c).

@@ -19,7 +19,7 @@ struct txn_attempt {
     uint64_t counter;                  /* From 1, for each generation. */
 };
 
-/* A router's round (docs/understand/rounds.md) is an attempt too. Its group is the one that orders it, and its generation
+/* A router's round (docs/understand/transactions.md#rounds) is an attempt too. Its group is the one that orders it, and its generation
  * names the router. No leader reaches such a generation. */
 static inline bool txn_attempt_is_round(const struct txn_attempt *attempt)
 {

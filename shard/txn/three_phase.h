@@ -1,7 +1,7 @@
 /*
  * shard/txn/three_phase -- what three-phase commit adds to the coordinator and the voter: the round between
  * the votes and the commit, and the timeouts with which groups finish without the coordinator. (Skeen,
- * Nonblocking Commit Protocols, SIGMOD 1981.) docs/understand/two-phase-commit.md#three-phase-commit has the rules.
+ * Nonblocking Commit Protocols, SIGMOD 1981.) docs/understand/protocols.md#three-phase-commit has the rules.
  *
  * It follows each attempt that is prepared in the leader's group:
  *

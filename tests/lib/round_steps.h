@@ -1,5 +1,5 @@
 /*
- * tests/lib/round_steps -- encodes the steps of rounds as a router does (docs/understand/rounds.md).
+ * tests/lib/round_steps -- encodes the steps of rounds as a router does (docs/understand/transactions.md#rounds).
  *
  * A step borrows memory that the next call overwrites.
  */

@@ -206,7 +206,7 @@ void check_floors(struct sim *sim, const struct sim_host *host, uint32_t group,
 }
 
 /* A node whose disk is nearly full keeps no entries for a member that it has not heard for replace_after
- * (docs/understand/room.md). Otherwise a repair that waits for room would let the log fill that disk. */
+ * (docs/understand/replicas.md#room-for-copies). Otherwise a repair that waits for room would let the log fill that disk. */
 static bool may_drop_for_room(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     uint64_t now_ms = host_now_ms(sim, host), wait_ms = host->replace_after_ms;

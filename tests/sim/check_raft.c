@@ -55,7 +55,7 @@ static bool leader_has(struct ledger *ledger, uint32_t group, struct base_genera
 }
 
 /* A restart may bring back a truncated barrier directly after the decided entries. A later term has
- * decided those, so the barrier wins no election (docs/understand/raft.md, "Truncating"). */
+ * decided those, so the barrier wins no election (docs/understand/consensus.md#truncating). */
 static bool is_barrier_after_decided(const struct ledger *ledger, uint32_t group, uint32_t proposal)
 {
     return proposal != 0 && ledger_proposal(ledger, proposal)->kind == CONSENSUS_BARRIER &&

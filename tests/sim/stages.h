@@ -1,6 +1,6 @@
 /*
  * tests/sim/stages -- the checkers and faults of runs with --long, in which routers commit tiny transactions
- * in parts (docs/understand/two-phase-commit.md#long-transactions). In other runs these functions change nothing.
+ * in parts (docs/understand/long-transactions.md). In other runs these functions change nothing.
  */
 #ifndef TORC_TESTS_SIM_STAGES_H
 #define TORC_TESTS_SIM_STAGES_H

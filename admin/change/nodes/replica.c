@@ -34,7 +34,7 @@ static int check_rule(const struct admin_order *order, const struct cluster_map_
 }
 
 /* Whether the node's replica of shard 0 is on the side of a contradiction that has no leader. Such a node deletes no
- * other replica (docs/adr/0080-contradicted-logs.md), so a replacement in the same place would wait forever. */
+ * other replica (docs/understand/node.md#contradicted-logs), so a replacement in the same place would wait forever. */
 static bool keeps_its_replicas(const struct admin_view *view, uint32_t node)
 {
     const struct cluster_map_replica *own =

@@ -1,6 +1,6 @@
 /*
  * admin/client/cut/budget -- says when the next of a series of cuts is due, and for how long it may hold the nodes.
- * Pure. docs/adr/0135-a-late-cut-does-not-yield.md gives the reasons.
+ * Pure. docs/understand/history.md#cuts gives the reasons.
  *
  * A cut yields to clients until it is 2 s late: its holds are short, take a hundredth of the time, and leave long
  * transactions alone. A late cut is taken like that of a backup, and its holds may take a tenth of the time.

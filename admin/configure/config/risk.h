@@ -1,5 +1,5 @@
 /*
- * admin/configure/config/risk -- judges how much harm a valid value of a setting may do (ADR 92).
+ * admin/configure/config/risk -- judges how much harm a valid value of a setting may do (docs/understand/deployment.md).
  */
 #ifndef TORC_ADMIN_CONFIGURE_CONFIG_RISK_H
 #define TORC_ADMIN_CONFIGURE_CONFIG_RISK_H

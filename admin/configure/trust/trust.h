@@ -1,6 +1,6 @@
 /*
  * admin/configure/trust/trust -- finds out whether the TLS clients of a source can connect to its standby, and words the
- * fix (docs/adr/0137-sites-share-a-ca.md).
+ * fix (docs/understand/security.md#a-standbys-certificates).
  *
  * The sites have no connection to each other, so the check reads profiles. With both, it verifies the standby's certificate
  * as a client of the source would. With only the standby's, it can tell whether that profile has ever shared a CA.

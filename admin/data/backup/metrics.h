@@ -1,6 +1,6 @@
 /*
  * admin/data/backup/metrics -- writes the time of the last good backup to a file in Prometheus's text format,
- * for the textfile collector of node_exporter (docs/adr/0038-backups-and-pods.md). A reader sees the old
+ * for the textfile collector of node_exporter (docs/understand/history.md#the-age-of-a-backup). A reader sees the old
  * file or the new one, and never a part.
  *
  * `dir` becomes a label. Functions that return false have printed what is wrong.

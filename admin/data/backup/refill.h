@@ -3,7 +3,7 @@
  * if it is absent at that instant, unless the refill replaces keys.
  *
  * It first reads the keys of a batch, and sends only those that are absent, or differ. Several batches take each of these
- * steps together. A collection of several parts is one long transaction (docs/understand/two-phase-commit.md#long-transactions),
+ * steps together. A collection of several parts is one long transaction (docs/understand/long-transactions.md),
  * whose parts come straight from the backup.
  *
  * Functions that return false or NULL have printed what is wrong.

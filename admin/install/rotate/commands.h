@@ -1,6 +1,6 @@
 /*
  * admin/install/rotate/commands -- `cluster rotate`: replaces the secrets of a profile while the cluster serves
- * (docs/adr/0065-rotation-in-checked-steps.md).
+ * (docs/understand/security.md#rotating-secrets).
  */
 #ifndef TORC_ADMIN_INSTALL_ROTATE_COMMANDS_H
 #define TORC_ADMIN_INSTALL_ROTATE_COMMANDS_H

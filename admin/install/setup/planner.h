@@ -1,6 +1,6 @@
 /*
  * admin/install/setup/planner -- computes how many nodes and routers suit a machine. It does no I/O.
- * docs/adr/0104-machines-size-themselves.md has the reasons for its numbers.
+ * docs/understand/deployment.md#sizing-a-machine has the reasons for its numbers.
  */
 #ifndef TORC_ADMIN_INSTALL_SETUP_PLANNER_H
 #define TORC_ADMIN_INSTALL_SETUP_PLANNER_H

@@ -1,6 +1,6 @@
 /*
  * ring/plan/nodes/leader_plan -- chooses leaders that give the nodes equal shares of the load, or of the bytes that
- * they lead (docs/adr/0059-nodes-by-bytes-and-load.md).
+ * they lead (docs/understand/balancing.md#by-size-and-load).
  *
  * By load, a node also bears the writes of the shards that it follows. A replica that is on its way counts at
  * its target, and may be chosen. A shard with a fit replica in the preferred zone is led there. When the plan

@@ -1,6 +1,6 @@
 /*
  * ring/plan/nodes/replica_plan -- plans moves of replicas that give each node its share of the bytes or of the load
- * (docs/adr/0059-nodes-by-bytes-and-load.md).
+ * (docs/understand/balancing.md#by-size-and-load).
  *
  *   - By size, shares follow the disks (ring/plan/nodes/disks.h). By load and by numbers they are equal.
  *   - By load, a replica weighs its shard's writes and an equal part of its reads, whoever leads. No replica

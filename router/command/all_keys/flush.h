@@ -1,6 +1,6 @@
 /*
  * router/command/all_keys/flush -- FLUSHDB and FLUSHALL as one request over all shards, which the nodes commit as a
- * transaction (docs/adr/0130-a-flush-leaves-marks.md). The router sends it only after every shard has answered a read.
+ * transaction (docs/understand/keyspace.md#flushes). The router sends it only after every shard has answered a read.
  */
 #ifndef TORC_ROUTER_COMMAND_ALL_KEYS_FLUSH_H
 #define TORC_ROUTER_COMMAND_ALL_KEYS_FLUSH_H

@@ -3,7 +3,7 @@
  * like Sentinels (docs/use/clients.md#cluster-and-sentinel-clients).
  *
  * A key of another router gets MOVED (redirect.h). Clients send some commands to all masters, and add up the replies.
- * So each router answers those for the keys of its slots (ADR 100).
+ * So each router answers those for the keys of its slots (docs/understand/clients.md#the-cluster-port).
  */
 #ifndef TORC_ROUTER_COMMAND_CLUSTER_PORT_H
 #define TORC_ROUTER_COMMAND_CLUSTER_PORT_H

@@ -1,6 +1,6 @@
 /*
  * router/command/cluster/redirect -- sends a command to the router of its slot with MOVED, and tracks which routers
- * each client knows (ADR 100).
+ * each client knows (docs/understand/clients.md#the-cluster-port).
  *
  * Most cluster clients fetch the slots only after an error. Without MOVED a client would forget each router that
  * restarts, until it knows none.

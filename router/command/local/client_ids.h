@@ -1,5 +1,5 @@
 /*
- * router/command/local/client_ids -- commands that name clients of other routers (ADR 124).
+ * router/command/local/client_ids -- commands that name clients of other routers (docs/understand/routers.md#client-ids).
  *
  * CLIENT KILL, LIST, UNBLOCK and TRACKING first wait until those routers have done their part. The command's function
  * then adds the answers in router_question_of to its own result.

@@ -149,7 +149,7 @@ const char *router_master_name(const struct router *router);
 
 /* ---- session.c ---- */
 
-/* The kind of server that HELLO and INFO name to this client (ADR 102). */
+/* The kind of server that HELLO and INFO name to this client (docs/understand/clients.md#sentinel-clients). */
 const char *router_local_mode(const struct router_connection *connection);
 
 #endif /* TORC_ROUTER_COMMAND_LOCAL_LOCAL_H */

@@ -1,6 +1,6 @@
 /*
  * router/command/routers -- makes all routers one server for the commands with ROUTER_FLAG_ALL_ROUTERS
- * (docs/understand/one-server.md).
+ * (docs/understand/routers.md#many-routers-as-one-server).
  *
  *     routers.c    the turn, and the messages of other routers
  *     peers.c      knows the other routers by name, and catches up with them after a start or an absence

@@ -1,6 +1,6 @@
 /*
  * router/transaction/code/catalog -- the scripts and functions that the cluster stores, and this router's copy
- * of them. ADR 44 gives the reasons. They are rows of code (lib/base/key.h) with these names:
+ * of them. docs/understand/scripts.md#stored-code gives the reasons. They are rows of code (lib/base/key.h) with these names:
  *
  *     {code}functions     all libraries (router/rdb/library.h)
  *     {code}generation    u64 generation. SCRIPT FLUSH raises it

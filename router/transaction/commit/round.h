@@ -1,5 +1,5 @@
 /*
- * router/transaction/commit/round -- commits a direct batch over several shards as a round (docs/understand/rounds.md).
+ * router/transaction/commit/round -- commits a direct batch over several shards as a round (docs/understand/transactions.md#rounds).
  *
  * The transactions of a round share no fate. Each one leaves the batch when it is cut, or when its own shards have
  * answered. The round itself lives on until all its requests have ended, so it has calls of its own.

@@ -1,6 +1,6 @@
 /*
  * router/transaction/commit/staging -- locks the keys of a long transaction, and commits it in parts
- * (docs/understand/two-phase-commit.md#long-transactions). shard/machine/locks/stages.h has the shards' side.
+ * (docs/understand/long-transactions.md). shard/machine/locks/stages.h has the shards' side.
  *
  *     (parts that lock) ── the run ──▶ parts that check and write ──▶ commit ──▶ wait for the shards
  *

@@ -1,5 +1,5 @@
 /*
- * router/transaction/receipts/steps -- what transactions do to the stored receipt of a blocking pop (ADR 73).
+ * router/transaction/receipts/steps -- what transactions do to the stored receipt of a blocking pop (docs/understand/pops.md#receipts).
  *
  * The pop's own transaction stores the receipt. Each later step is a transaction without a client. Every step
  * reads the index, and its commit checks the index. So of all drops and returns of a receipt, by whichever

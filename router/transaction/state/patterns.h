@@ -1,6 +1,6 @@
 /*
  * router/transaction/state/patterns -- the patterns that a batch has locked, so that it may list their keys
- * (docs/understand/two-phase-commit.md#transactions-that-list-keys).
+ * (docs/understand/long-transactions.md#transactions-that-list-keys).
  *
  * run/listing.c wants one pattern at a time, and waits. commit/staging.c then has it locked in each vnode.
  */

@@ -1,6 +1,6 @@
 /*
  * router/transaction/state/ranges -- the bytes of one large string that a batch has read, changed, or waits for
- * (docs/adr/0133-ranges-of-large-strings.md).
+ * (docs/understand/scripts.md#ranges-of-large-strings).
  *
  * Memory and time grow with the number of these bytes, and not with the size of the string. Bytes behind the stored
  * ones are zeros until they are written, so they are never read.

@@ -1,5 +1,5 @@
 /*
- * router/transaction/state/receipt -- what a router knows of one receipt of a blocking pop (ADR 73).
+ * router/transaction/state/receipt -- what a router knows of one receipt of a blocking pop (docs/understand/pops.md#receipts).
  */
 #ifndef TORC_ROUTER_TRANSACTION_STATE_RECEIPT_H
 #define TORC_ROUTER_TRANSACTION_STATE_RECEIPT_H

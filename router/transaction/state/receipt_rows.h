@@ -1,5 +1,5 @@
 /*
- * router/transaction/state/receipt_rows -- the rows that store the receipts of pops (ADR 73). They are rows of
+ * router/transaction/state/receipt_rows -- the rows that store the receipts of pops (docs/understand/pops.md#receipts). They are rows of
  * code (lib/base/key.h), so no client can name or list them.
  *
  *     {receiptsN}         index N, from 0 to 63: for each receipt u64 id, u64 stamp, u32 number of parts

@@ -1,6 +1,6 @@
 /*
  * shard/machine/expiry/removal -- finds the rows that a leader removes in the background, and writes the entries
- * REMOVE_EXPIRED for them (docs/adr/0046-removal-keeps-pace.md). All three kinds are found in the expiry index.
+ * REMOVE_EXPIRED for them (docs/understand/time.md#keeping-pace). All three kinds are found in the expiry index.
  *
  * Each kind has a search of its own. A search lasts over several turns if the disk is slow, and sees the index
  * as it was at its beginning. That is safe, because every replica checks each row again when it applies the entry.

@@ -1,6 +1,6 @@
 /*
  * shard/machine/format/flush_marks -- the rows by which FLUSHDB and FLUSHALL delete keys at one instant
- * (docs/adr/0130-a-flush-leaves-marks.md).
+ * (docs/understand/keyspace.md#flushes).
  *
  * A mark is a row of its vnode, without a value (lib/base/key.h). It names a stored database, or all of them. A client's
  * row whose version is below that of such a mark is *flushed*: its key does not exist. The leader removes the flushed

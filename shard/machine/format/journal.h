@@ -1,6 +1,6 @@
 /*
  * shard/machine/format/journal -- the stored form of the key journal, in which a shard notes the keys and pages
- * that change while a history is on (docs/adr/0074-the-key-journal.md).
+ * that change while a history is on (docs/understand/history.md#the-key-journal).
  *
  * The journal is a stream of records. A position counts the bytes of that stream. A record may span rows:
  *

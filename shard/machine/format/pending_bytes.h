@@ -1,6 +1,6 @@
 /*
  * shard/machine/format/pending_bytes -- changed bytes of a HyperLogLog that wait in its head, so that PFADD need not
- * write 12 KB for each register (docs/adr/0072-pending-bytes-of-hyperloglogs.md).
+ * write 12 KB for each register (docs/understand/values.md#hyperloglogs).
  *
  * Such a value has one piece. Its head names the piece size SHARD_PENDING_PIECE_SIZE, and continues:
  *

@@ -1,5 +1,5 @@
 /*
- * shard/machine/format/pieces -- the stored form of a split value (docs/adr/0022-large-values-in-pieces.md).
+ * shard/machine/format/pieces -- the stored form of a split value (docs/understand/values.md#large-values).
  *
  * The key's row is then only a head (keys.h), and each piece of the value is a row of its own:
  *

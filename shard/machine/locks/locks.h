@@ -37,7 +37,7 @@ bool shard_request_belongs_in_round(const struct shard_machine *machine,
 /* Whether all operations are on the same key of a client. */
 bool shard_request_has_one_key(const struct wire_request *request);
 /* Whether the stored request may have `passes_parts`, if the group had this clock when the request came: it has a single
- * key or asks for that, and the parts that had its keys then have gone (docs/understand/rounds.md, rules 4 and 5). */
+ * key or asks for that, and the parts that had its keys then have gone (docs/understand/transactions.md#rounds, rules 4 and 5). */
 bool shard_request_may_pass_parts(const struct shard_machine *machine,
                                   const struct wire_request *request, uint64_t clock);
 /* Returns the clock at which the oldest attempt or stage has taken its locks, or `clock` if that is earlier. */

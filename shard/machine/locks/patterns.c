@@ -1,5 +1,5 @@
 /*
- * Locks patterns for transactions that list keys (docs/understand/two-phase-commit.md#transactions-that-list-keys).
+ * Locks patterns for transactions that list keys (docs/understand/long-transactions.md#transactions-that-list-keys).
  *
  * While a stage has locked a pattern, no other transaction or request creates, changes or deletes a matching key, no
  * such key expires, and the vnodes of the lock stay in the group. So every walk finds the same keys there.

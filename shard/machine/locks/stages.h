@@ -1,5 +1,5 @@
 /*
- * shard/machine/locks/stages -- what a group keeps of long transactions (docs/understand/two-phase-commit.md#long-transactions).
+ * shard/machine/locks/stages -- what a group keeps of long transactions (docs/understand/long-transactions.md).
  *
  * A router sends the checks and writes of such a transaction in *parts*. The group prepares each part as
  * it prepares an attempt of two-phase commit: it locks the keys, and stores the changes without showing

@@ -1,6 +1,6 @@
 /*
  * Checks and runs one request of a client. A request that writes is checked in this order, for
- * the reasons in docs/understand/requests.md:
+ * the reasons in docs/understand/writes.md#retries:
  *
  *  1. The group owns the vnode of the first written key. The request's record is stored with it.
  *  2. The request has no record. If it has one, the recorded answer is given again.

@@ -1,6 +1,6 @@
 /*
  * shard/machine/state/counts -- the number of keys of each vnode and database, and the vnode's marks of flushes
- * (docs/adr/0129-counts-for-each-database.md).
+ * (docs/understand/keyspace.md#counts).
  *
  * The sums count all rows of a vnode. The rows here count those that are no keys of database 0, so a write to that
  * database needs no further row. They also repeat the marks (flush_marks.h), which a machine so finds when it opens.

@@ -1,6 +1,6 @@
 /*
  * shard/machine/state/names -- keeps the indexes of names, by which a SCAN finds the keys with a prefix
- * (docs/adr/0132-indexes-of-names.md). shard/machine/format/names.h has the rows.
+ * (docs/understand/keyspace.md#indexes-of-names). shard/machine/format/names.h has the rows.
  *
  * The leader copies the definitions from its map with INDEXES. INDEX_STEP then fills a new index in the order of
  * tokens, or deletes rows of a dropped one.

@@ -169,7 +169,7 @@ struct shard_round_row {
     bool has_begun; /* It is a part, and some of its operations have run. */
 };
 
-/* Rounds (docs/understand/rounds.md). There are only a few for each router, so the arrays are searched linearly. */
+/* Rounds (docs/understand/transactions.md#rounds). There are only a few for each router, so the arrays are searched linearly. */
 struct shard_rounds {
     struct shard_round_row *parts;  /* In no order. */
     struct shard_round_row *places; /* In the order of the places. */

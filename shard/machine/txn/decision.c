@@ -4,7 +4,7 @@
 
 /*
  * The coordinator proposes DECIDE before it knows its own group's vote
- * (docs/understand/two-phase-commit.md). So each replica finds out here whether the attempt
+ * (docs/understand/transactions.md#two-phase-commit). So each replica finds out here whether the attempt
  * commits, and puts the group's results into the answer.
  */
 

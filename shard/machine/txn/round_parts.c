@@ -1,5 +1,5 @@
 /*
- * Stores and runs this group's parts of rounds (docs/understand/rounds.md).
+ * Stores and runs this group's parts of rounds (docs/understand/transactions.md#rounds).
  *
  * A part is a prepared attempt whose row has operations instead of changes. Its prepare never waits, and its run is
  * never refused, because the other groups may have run theirs. So the prepare refuses whatever could stand in the way of

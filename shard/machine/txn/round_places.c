@@ -1,5 +1,5 @@
 /*
- * Keeps the list of the rounds that this group has ordered (docs/understand/rounds.md).
+ * Keeps the list of the rounds that this group has ordered (docs/understand/transactions.md#rounds).
  *
  * A round is in the list from its decision until all its groups have run it. So a group that still has a part finds
  * all earlier rounds in any list that has its own. And if the list lacks a round that can get no place any more, the

@@ -1,6 +1,6 @@
 /*
  * shard/machine/txn/rounds -- what a leader asks about the rounds that its group has ordered
- * (docs/understand/rounds.md). machine.h includes it.
+ * (docs/understand/transactions.md#rounds). machine.h includes it.
  */
 #ifndef TORC_SHARD_MACHINE_TXN_ROUNDS_H
 #define TORC_SHARD_MACHINE_TXN_ROUNDS_H

@@ -1,5 +1,5 @@
 /*
- * shard/machine/txn/rounds_int -- applies the steps of rounds (docs/understand/rounds.md): round_parts.c those of a group
+ * shard/machine/txn/rounds_int -- applies the steps of rounds (docs/understand/transactions.md#rounds): round_parts.c those of a group
  * that has keys of the round, and round_places.c those of its ordering group.
  *
  * Both keep a copy of each of their rows in memory, so no step waits for one of those rows.

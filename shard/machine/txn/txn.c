@@ -6,7 +6,7 @@
 #include "shard/machine/txn/rounds_int.h"
 
 /*
- * Applies the entries of two-phase commit (docs/understand/two-phase-commit.md) to this group's
+ * Applies the entries of two-phase commit (docs/understand/transactions.md#two-phase-commit) to this group's
  * state.
  *
  * PREPARE runs the group's part of the transaction without changing any row. It locks the keys, and

@@ -1,6 +1,6 @@
 /*
  * Grants routers leases on their copy of the users, and holds back the result of a change of users until all routers
- * obey it (docs/understand/cluster-map.md#leases-on-the-users).
+ * obey it (docs/understand/security.md#leases-on-the-users).
  *
  * A router needs the leases of a majority of the placement group's voters. So once a majority has no lease on an
  * older version left, no router has.

@@ -1,6 +1,6 @@
 /*
  * shard/node/core/lineage -- which start of a node wrote which batches of its log
- * (docs/adr/0110-the-handshake-compares-lineage.md).
+ * (docs/understand/node.md#older-copies-of-a-disk).
  *
  * A copy of a data directory has the same batches as the original up to the moment of the copy. If a node then runs on
  * the copy, it writes other batches under the same numbers. So the number of a batch does not say whether a log has

@@ -4,7 +4,7 @@
  * Messages to a peer share one connection and keep their order, so a heartbeat waits behind a large entry. While a
  * node sends bulk, it also sends beacons on a second connection. A beacon names the last message that was sent on
  * the first one. The time for which that message stays overdue is the delay. The receiver measures it on its own
- * clock, and answers with it (docs/adr/0045-beacons.md).
+ * clock, and answers with it (docs/understand/messages.md#queues).
  */
 #ifndef TORC_SHARD_NODE_CORE_LINK_H
 #define TORC_SHARD_NODE_CORE_LINK_H

@@ -1,6 +1,6 @@
 /*
  * Messages between the leaders of groups, about transactions and about vnodes that move. A message
- * goes to another node, or straight to a replica here (docs/adr/0103-a-step-of-a-commit-is-sent-once.md).
+ * goes to another node, or straight to a replica here (docs/understand/messages.md#messages-between-shards).
  */
 #include <string.h>
 

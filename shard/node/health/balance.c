@@ -1,5 +1,5 @@
 /*
- * Evens the leaders out over the nodes (docs/adr/0029-leaders-balance-themselves.md).
+ * Evens the leaders out over the nodes (docs/understand/balancing.md#leaders).
  *
  * The map gives each shard a preferred leader, and so each node a share. A node that leads more than its
  * share hands a shard over to that shard's preferred leader. A preferred leader never hands its shard on

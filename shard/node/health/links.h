@@ -1,6 +1,6 @@
 /*
  * shard/node/health/links -- knows which nodes live and which links between nodes are broken, from what the peers hear
- * (docs/adr/0111-a-node-lives-while-a-peer-hears-it.md).
+ * (docs/understand/replicas.md#broken-links).
  *
  * One node cannot tell a dead peer from a broken link. So a node that misses a peer says so in its pulses, and each
  * receiver adds its newest *sighting* of that peer to its own pulses. A sighting names a message of the peer by its

@@ -1,6 +1,6 @@
 /*
  * shard/node/health/slowness -- decides whether this node is much slower than a peer
- * (docs/adr/0088-leaders-must-make-progress.md).
+ * (docs/understand/replicas.md#slow-nodes).
  *
  * A node is slower while work waits for it FACTOR times as long as for the peer, plus a margin. So nothing happens
  * when all nodes are slow. The rule does not know what the work waits for. It looks at the usual wait, which shows

@@ -1,5 +1,5 @@
 /*
- * Takes repairs around broken links (docs/adr/0111-a-node-lives-while-a-peer-hears-it.md).
+ * Takes repairs around broken links (docs/understand/replicas.md#broken-links).
  *
  * No proxy forwards entries or snapshots, so a successor needs a direct link to its group's leader. Therefore:
  *

@@ -3,7 +3,7 @@
  *
  * Snapshots follow the rule of moves (shard/move/pace.h): they run as fast as their receivers write, and rest for a
  * share of the time while clients keep the node busy. But a shard lacks a replica meanwhile, so they get twice the share
- * of moves, and never fall below a rate that follows the processors (ADR 118). Beside clients chunks are small, because a
+ * of moves, and never fall below a rate that follows the processors (docs/understand/replicas.md). Beside clients chunks are small, because a
  * request may wait behind each one.
  */
 #include "lib/base/assert.h"

@@ -1,6 +1,6 @@
 /*
- * Hides a full disk from RocksDB, which does not survive most failed writes (ADR 82). Also counts the progress of
- * flushes and compactions, which RocksDB's properties show only when a whole one has ended (ADR 83).
+ * Hides a full disk from RocksDB, which does not survive most failed writes (docs/understand/storage.md). Also counts the progress of
+ * flushes and compactions, which RocksDB's properties show only when a whole one has ended (docs/understand/overload.md).
  *
  * RocksDB's C interface cannot replace its file system. So this file defines the functions of the C library with
  * which RocksDB reads and writes, and the dynamic linker prefers these. All code of the process calls them. They

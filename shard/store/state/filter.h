@@ -1,6 +1,6 @@
 /*
  * shard/store/state/filter -- a store_kv in front of another one that knows of new keys that they have no row,
- * and so spares the store below their gets (docs/adr/0054-a-filter-of-new-keys.md).
+ * and so spares the store below their gets (docs/understand/storage.md#the-filter-of-new-keys).
  *
  * The filter never reads the store below to learn its keys. Instead the store's user notes ranges of keys
  * that have no rows. Such a range is *covered* from then on: each key that a batch or a load puts into it

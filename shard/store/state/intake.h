@@ -1,5 +1,5 @@
 /*
- * shard/store/state/intake -- computes how many bytes per second a store can take (ADR 83).
+ * shard/store/state/intake -- computes how many bytes per second a store can take (docs/understand/overload.md#the-rate-of-a-store).
  *
  * A store has two queues: memtables wait for a flush, and the files of level 0 wait for a compaction.
  * One rule holds for both. The writers may use the room that is left in the queue, spread over the time

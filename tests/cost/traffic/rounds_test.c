@@ -1,5 +1,5 @@
 /*
- * Counts what the ordering shard and an ordinary shard log for each round (docs/understand/rounds.md), in a simulated
+ * Counts what the ordering shard and an ordinary shard log for each round (docs/understand/transactions.md#rounds), in a simulated
  * cluster (cluster.h) with a shard for each node. Each client sends pipelines of SETs in the default order, and waits
  * for their replies. Fails if a command fails, or if the costs grow faster than the manual says.
  */

@@ -1,5 +1,5 @@
 /*
- * tests/sim/rounds -- the checker of rounds (docs/understand/rounds.md), and the faults that aim at their steps.
+ * tests/sim/rounds -- the checker of rounds (docs/understand/transactions.md#rounds), and the faults that aim at their steps.
  *
  * The checker watches all runs. The faults happen only with --rounds.
  */

@@ -894,7 +894,7 @@ static struct totals run_seeds(bool three_phases, bool with_outage)
     return totals;
 }
 
-/* Runs the steps of docs/understand/two-phase-commit.md with everything that can go wrong between
+/* Runs the steps of docs/understand/transactions.md#two-phase-commit with everything that can go wrong between
  * groups. */
 Test(protocol, transactions_are_whole)
 {

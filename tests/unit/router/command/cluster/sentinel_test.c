@@ -1,4 +1,4 @@
-/* Replays the commands with which clients check a Sentinel and its master (ADR 102). */
+/* Replays the commands with which clients check a Sentinel and its master (docs/understand/clients.md#sentinel-clients). */
 #include <criterion/criterion.h>
 #include <string.h>
 

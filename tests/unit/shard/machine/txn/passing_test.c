@@ -1,4 +1,4 @@
-/* Which requests pass the parts of rounds: rules 4 and 5 of docs/understand/rounds.md. A round may take effect at any
+/* Which requests pass the parts of rounds: rules 4 and 5 of docs/understand/transactions.md#rounds. A round may take effect at any
  * time after its prepare, so its keys do not expire either. */
 #include <criterion/criterion.h>
 

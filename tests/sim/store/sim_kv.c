@@ -513,7 +513,7 @@ static enum torc_status sim_write(struct store_kv *store, const struct store_bat
         base_prng_chance(&kv->prng, kv->faults.write_busy_ppm, PPM))
         return TORC_BUSY;
     kv->written++;
-    kv->counters.written += store_batch_size(batch);
+    kv->counters.written += store_batch_live_size(batch);
     kv->written_bytes += store_batch_size(batch);
     struct base_bytes key, value;
     for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {

@@ -31,9 +31,9 @@ struct store_sim_kv_counters {
     uint64_t gets;      /* Reads of single rows. */
     uint64_t steps;     /* Steps of iterators. */
     uint64_t iterators; /* Each costs a real store a round through a thread. */
-    uint64_t written;   /* Bytes of batches. */
-    uint64_t full;      /* Writes that returned TORC_FULL. */
-    uint64_t corrupt;   /* Iterators that reached a corrupt range. */
+    uint64_t written; /* Bytes of the rows of batches. RocksDB never gets their replaced values. */
+    uint64_t full;    /* Writes that returned TORC_FULL. */
+    uint64_t corrupt; /* Iterators that reached a corrupt range. */
     /* Bytes of values that were deleted before a flush, which then leaves them out. */
     uint64_t dropped;
 };

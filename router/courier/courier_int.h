@@ -417,6 +417,8 @@ struct router_courier {
     struct router_courier_config config;
     struct router_courier_sink sink;
     bool reports_writes;
+    uint64_t
+        rounds_limited_until_us; /* Until then, the windows limit rounds: see router_lane_fills. */
     bool adds_light;
     bool has_full_lane; /* As in any group. */
     struct base_prng prng;

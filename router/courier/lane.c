@@ -17,6 +17,8 @@ enum {
     TRICKLE_US_PER_BYTE = 4,   /* 250 KB/s, which even a slow shard takes. */
     BUSY_PAUSE_US = 10 * 1000, /* The first pause after "busy". It doubles. */
     BUSY_ROUNDS_MAX = 6,
+    BATCHES_MIN = 4, /* An overloaded window has room for so many batches, or parts of rounds. */
+    RECENT_US = 1000 * 1000,
     LIGHT_ROOM_MIN = 32 << 10, /* Even a leader without room takes half as much in each round. */
 };
 
@@ -48,19 +50,40 @@ size_t router_lane_limit(const struct router_lane *lane)
     return lane->window.limit;
 }
 
+static bool is_overloaded(const struct router_lane *lane, size_t limit)
+{
+    const struct router_window *window = &lane->window;
+    return limit < ROUTER_WINDOW_FIRST / 2 ||
+           (window->has_met_limit && window->full_us + RECENT_US >= lane->answered_sent_us);
+}
+
 /* Large batches would take a shard from the other routers. A drain would count their own time as distance, and a full
  * window with only a few of them makes the latency swing. The target allows for both, so that window would grow. */
 size_t router_lane_batch_max(const struct router_lane *lane)
 {
-    enum { BATCHES_MIN = 4, RECENT_US = 1000 * 1000 };
-    const struct router_window *window = &lane->window;
-    size_t limit = window->allowed;
+    size_t limit = lane->window.allowed;
     if (lane->kind == ROUTER_LANE_WRITES)
         limit = base_earlier(limit, lane->group->lanes[ROUTER_LANE_SPANNING].window.allowed);
-    bool is_overloaded =
-        limit < ROUTER_WINDOW_FIRST / 2 ||
-        (window->has_met_limit && window->full_us + RECENT_US >= lane->answered_sent_us);
-    return is_overloaded ? base_earlier(limit, ROUTER_WINDOW_FIRST) / BATCHES_MIN : SIZE_MAX;
+    return is_overloaded(lane, limit) ? base_earlier(limit, ROUTER_WINDOW_FIRST) / BATCHES_MIN
+                                      : SIZE_MAX;
+}
+
+/* Commands then wait for rounds while the window has room. That room must not be taken for the end of the overload. */
+static bool limits_rounds(const struct router_courier *courier, const struct router_lane *lane)
+{
+    return lane->kind == ROUTER_LANE_WRITES && courier->now_us < courier->rounds_limited_until_us;
+}
+
+bool router_lane_fills(struct router_courier *courier, struct router_lane *lane, size_t work,
+                       uint64_t lasts_us)
+{
+    if (work < lane->window.allowed / BATCHES_MIN ||
+        !(limits_rounds(courier, lane) || is_overloaded(lane, lane->window.allowed)))
+        return false;
+    lane->window.used_us =
+        courier->now_us; /* Or the window, and with it the rounds, could not grow. */
+    courier->rounds_limited_until_us = courier->now_us + lasts_us;
+    return true;
 }
 
 static uint64_t timeout_us(const struct router_courier *courier)
@@ -442,7 +465,7 @@ static void uncount_overtaken(struct router_lane *lane, uint64_t by_us)
 static bool was_full(const struct router_courier *courier, const struct router_lane *lane)
 {
     const struct router_lane *spanning = &lane->group->lanes[ROUTER_LANE_SPANNING];
-    return lane->window.full_us >= lane->period_us ||
+    return lane->window.full_us >= lane->period_us || limits_rounds(courier, lane) ||
            (lane->kind == ROUTER_LANE_WRITES && spanning->window.full_us >= lane->period_us &&
             !router_lane_is_stalled(courier, spanning));
 }
@@ -458,7 +481,7 @@ static void bookings_expire(struct router_lane *lane, bool is_light)
 static void overbooking_adjust(const struct router_courier *courier, struct router_lane *lane)
 {
     if (courier->now_us >= lane->period_end_us + DECAY_US ||
-        lane->group->overfull_us >= lane->period_us)
+        lane->group->overfull_us >= lane->period_us || limits_rounds(courier, lane))
         lane->overbooking = 0;
     else if (lane->booked_out_us >= lane->period_us && !was_full(courier, lane) &&
              lane->overbooking < ROUTER_WINDOW_MAX)

@@ -55,6 +55,7 @@ struct router_claimed {
     bool is_in_crowd;
     uint32_t round_count; /* Its transactions in the round that is forming. */
     struct router_handover *handover;
+    size_t part_work; /* Only for a group: the work of its part in that round. */
 };
 
 /* The batches that connections share only to save work. */
@@ -464,13 +465,31 @@ bool router_transactions_gather(const struct router *router,
            router_transactions_form_rounds(router);
 }
 
+/* Under overload, the stored parts of a round wait while another shard paces its own. Large ones would wait for seconds,
+ * and so be flushed and compacted like the values. A cut would also waste more of the logs. */
+static void round_close_if_full(struct router *router, struct router_batch *round)
+{
+    const struct router_transaction *last = round->last;
+    for (size_t i = 0, count = last->claim_count; i < count; i++) {
+        uint32_t group = last->claims[i].group;
+        struct router_lane *lane = router_lane_of(router->courier, group, ROUTER_LANE_WRITES);
+        struct router_claimed *part =
+            place_of(router_transactions_of(router), group * UINT64_C(0xc2b2ae3d27d4eb4f));
+        part->part_work += router_work_of(count, last->statements.bytes.size) / count;
+        if (lane != NULL && router_lane_fills(router->courier, lane, part->part_work,
+                                              router_rounds_patience_us(router)))
+            round->count_max = round->count;
+    }
+}
+
 /* A round claims no keys, since rounds do not conflict. It takes whole pipelines. False: the transaction waits. */
 static bool round_join(struct pass *pass, struct router_transaction *transaction,
                        struct router_claimed *own)
 {
     struct router_batch *round = pass->rounds.forming;
     size_t large_count = LARGE_PART_COUNT * router_courier_map(pass->router->courier)->group_count;
-    size_t running_max = pass->waiting_count >= large_count ? LARGE_ROUNDS_MAX : SHARED_BATCHES_MAX;
+    bool are_large = base_earlier(pass->waiting_count, pass->rounds.member_count) >= large_count;
+    size_t running_max = are_large ? LARGE_ROUNDS_MAX : SHARED_BATCHES_MAX;
     bool is_closed =
         round == NULL
             ? pass->rounds.running_count >= running_max ||
@@ -493,6 +512,7 @@ static bool round_join(struct pass *pass, struct router_transaction *transaction
         round->is_round = true;
     }
     batch_add(round, transaction);
+    round_close_if_full(pass->router, round);
     own->batch = round;
     own->round_count++;
     return true;
@@ -756,7 +776,7 @@ static void form_batches(struct router *router)
     all->lapse_at_us = BASE_NEVER;
     keys_note(all);
     for (at = all->first; at != NULL; at = at->next) {
-        claims += at->claim_count + 2; /* Its connection and its pattern. */
+        claims += 2 * at->claim_count + 2; /* Also their groups, its connection and its pattern. */
         pass.waiting_count += at->batch == NULL;
         pass.count++;
     }

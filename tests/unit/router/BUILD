@@ -270,6 +270,7 @@ torc_unit_test(
     name = "transaction/commit/round_test",
     deps = [
         ":routed",
+        "//router/courier",
         "//router/transaction",
     ],
 )

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "router/courier/lane.h"
 #include "router/transaction/state/batch.h"
 #include "tests/unit/router/routed.h"
 #include "tests/unit/router/small_router.h"
@@ -264,6 +265,37 @@ Test(round, during_an_overload_a_write_without_time_for_a_round_times_out_at_onc
     cr_assert(strncmp(reply, "-TIMEOUT", 8) == 0 && strstr(reply, "overloaded") != NULL, "%s",
               reply);
     cr_assert_str_eq(routed_ask(0, "GET $2"), "$1\r\n0\r\n");
+}
+
+/* Returns how many rounds two pipelines take that each have a large value for shard 3. */
+static uint64_t large_pipeline_rounds(uint64_t disk_ms)
+{
+    enum { SIZE = 16 << 10 };
+    static char set[SIZE + 128];
+    const char *key = routed.keys.names[2];
+    uint64_t before = routed.router->stats.rounds;
+    snprintf(set, sizeof(set), "*3\r\n$3\r\nSET\r\n$%zu\r\n%s\r\n$%d\r\n%0*d\r\n", strlen(key), key,
+             SIZE, SIZE, 0);
+    trio_disk_hold(routed.trio, 3, true);
+    for (uint32_t client = 0; client < 2; client++) {
+        routed_send(client, "SET $2 1");
+        small_send(routed.router, client, set);
+    }
+    routed_run(disk_ms);
+    trio_disk_hold(routed.trio, 3, false);
+    for (uint32_t client = 0; client < 2; client++)
+        cr_assert_str_eq(replies_within(client, 50), "+OK\r\n+OK\r\n");
+    return routed.router->stats.rounds - before;
+}
+
+Test(round, a_round_ends_when_a_part_fills_a_quarter_of_an_overloaded_window)
+{
+    const struct router_lane *lane = router_lane_of(routed.router->courier, 3, ROUTER_LANE_WRITES);
+    for (uint64_t i = 0; router_lane_limit(lane) >= ROUTER_WINDOW_FIRST / 2; i++)
+        cr_assert(i < 10 && large_pipeline_rounds(i == 0 ? 0 : 140 /* disk_ms */) == 1, "limit %zu",
+                  router_lane_limit(lane));
+    cr_assert_eq(large_pipeline_rounds(0 /* disk_ms */), 2);
+    cr_assert_eq(routed.router->stats.round_cuts, 0);
 }
 
 Test(round, a_flush_and_a_swap_wait_for_the_parts)

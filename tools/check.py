@@ -243,6 +243,17 @@ def rule_protobuf(tree: Tree) -> Iterator[str]:
                     yield f"{path}:{number}: {match.group()}: use a struct or a function of admin/client/"
 
 
+def rule_sentences(tree: Tree) -> Iterator[str]:
+    """admin/ does not search its own sentences: a better wording would change what it does."""
+    call = re.compile(r"\b(?:str(?:case)?str|strn?cmp|memmem|base_starts_with)\(([^;{]*)")
+    sentence = re.compile(r'"[A-Za-z]+ [A-Za-z]+[^"]*"')
+    for path, text in tree.items():
+        if is_c(path) and path.startswith("admin/"):
+            for match in call.finditer(text):
+                if found := sentence.search(match.group(1).split(")")[0]):
+                    yield f"{path}:{text.count(chr(10), 0, match.start()) + 1}: {found.group()}: compare a code"
+
+
 def rule_batch_states(tree: Tree) -> Iterator[str]:
     """In router/transaction, only one file sets the phase of a batch, and only one sets its failure."""
     folder = "router/transaction/"

@@ -171,14 +171,10 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
     printf("  %-20s %s\n", "-h, --help", "this text");
     units_help_print(options, option_count);
     admin_frame_help_print();
-    if (has_option(options, option_count, "--json")) {
-        if (strstr(usage->description, "Exit status") == NULL)
-            printf("\nExit status: 0, it worked; 1, something did not work; 2, the command line is "
-                   "wrong.\n");
+    if (has_option(options, option_count, "--json"))
         printf("\nWith --json, a command that fails and has no result prints\n"
                "{\"error\": TEXT, \"exit_status\": NUMBER} on standard output.\n"
                "A command that Ctrl-C kills prints no JSON, and shells report the status 130.\n");
-    }
     printf("\nExamples:\n%s", as_typed(usage->examples));
 }
 

@@ -69,6 +69,10 @@ struct admin_option {
 /* Passes an array of options, and their count. */
 #define ADMIN_OPTIONS(array) (array), sizeof(array) / sizeof((array)[0])
 
+/* The help of each command with --json names its exit statuses. These are the usual ones. */
+#define ADMIN_EXIT_HELP                                                                            \
+    "\nExit status: 0, it worked; 1, something did not work; 2, the command line is wrong.\n"
+
 struct admin_usage {
     const char *synopsis;    /* "torc-admin key NAME [--dir DIR]" */
     const char *description; /* Whole lines. */

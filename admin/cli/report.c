@@ -12,8 +12,12 @@
 #include "lib/base/clock.h"
 #include "lib/base/level_refusal.h"
 #include "lib/base/log_journal.h"
+#include "lib/base/minmax.h"
+#include "lib/base/slice.h"
 
 /* ---- Commands in texts ---- */
+
+#define COMMAND_MARK "`torc-admin "
 
 enum { CLUSTER_OPTIONS_MAX = 6 }; /* --nodes, --dir, and the four for keys. */
 
@@ -73,32 +77,26 @@ struct admin_text admin_word(const char *word)
 static bool takes_option(const char *command, const char *name)
 {
     static const struct {
-        const char *command, *options;
+        const char *command, *options[2];
     } exceptions[] = {
-        {"torc-admin init", ""}, /* Its --nodes needs ids, too. */
-        {"torc-admin standby switch", ""},
-        {"torc-admin cluster new", ""},
-        {"torc-admin cluster rotate", "--profile --nodes"},
-        {"torc-admin cluster ", "--profile"},
-        {"torc-admin dev ", "--dir"},
+        {"torc-admin init", {"", ""}}, /* Its --nodes needs ids, too. */
+        {"torc-admin standby switch", {"", ""}},
+        {"torc-admin cluster new", {"", ""}},
+        {"torc-admin cluster rotate", {"--profile", "--nodes"}},
+        {"torc-admin cluster ", {"--profile", ""}},
+        {"torc-admin dev ", {"--dir", ""}},
     };
     for (size_t i = 0; i < sizeof(exceptions) / sizeof(exceptions[0]); i++) {
-        if (strncmp(command, exceptions[i].command, strlen(exceptions[i].command)) == 0)
-            return strstr(exceptions[i].options, name) != NULL;
+        const char *const *options = exceptions[i].options;
+        if (base_starts_with(command, exceptions[i].command))
+            return strcmp(options[0], name) == 0 || strcmp(options[1], name) == 0;
     }
     return true;
 }
 
-/* Returns true if the option must be added to the command: the command takes it and lacks it, and
- * its value is not the default. */
-static bool needs_option(const char *command, size_t size, const struct cluster_option *option)
+static bool is_default(const struct cluster_option *option)
 {
-    const char *present = strstr(command, option->name);
-    if (present != NULL && present < command + size)
-        return false;
-    if (strcmp(option->name, "--dir") == 0 && strcmp(option->value, ".torc") == 0)
-        return false;
-    return takes_option(command, option->name);
+    return strcmp(option->name, "--dir") == 0 && strcmp(option->value, ".torc") == 0;
 }
 
 /* A shell takes the brackets of an IPv6 address for a pattern of file names, and zsh fails if no file matches. */
@@ -109,43 +107,49 @@ static bool is_bare_ipv6_address(const char *word, size_t size)
            memchr(open, ':', (size_t)(close - open)) != NULL;
 }
 
-static void words_write(const char *words, size_t size, FILE *out)
+/* Writes the words, and returns a bit for each cluster option that is among them. */
+static unsigned words_write(const char *words, const char *end, FILE *out)
 {
-    bool has_quotes =
-        false; /* From the first quote on, the author of the command has seen to them. */
-    for (const char *end = words + size; words < end;) {
+    /* From the first quote on, the author of the command has seen to them. */
+    bool has_quotes = false;
+    unsigned given = 0;
+    while (words < end) {
         const char *blank = memchr(words, ' ', (size_t)(end - words));
-        int word_size = (int)((blank != NULL ? blank : end) - words);
-        has_quotes |= memchr(words, '\'', (size_t)word_size) != NULL ||
-                      memchr(words, '"', (size_t)word_size) != NULL;
-        bool quotes = !has_quotes && is_bare_ipv6_address(words, (size_t)word_size);
-        fprintf(out, quotes ? "'%.*s'%s" : "%.*s%s", word_size, words, blank != NULL ? " " : "");
-        words += word_size + (blank != NULL);
+        const size_t size = (size_t)((blank != NULL ? blank : end) - words);
+        const struct base_bytes name = base_bytes_of(words, base_min(size, strcspn(words, "=")));
+        for (size_t i = 0; i < CLUSTER_OPTIONS_MAX && cluster_options[i].name != NULL; i++)
+            given |= (unsigned)base_bytes_equal(name, base_bytes_text(cluster_options[i].name))
+                     << i;
+        has_quotes |= strcspn(words, "'\"") < size;
+        bool quotes = !has_quotes && is_bare_ipv6_address(words, size);
+        fprintf(out, quotes ? "'%.*s'%s" : "%.*s%s", (int)size, words, blank != NULL ? " " : "");
+        words += size + (blank != NULL);
     }
+    return given;
 }
 
 void admin_command_write(const char *command, size_t size, FILE *out)
 {
     size_t replaced;
     fputs(admin_command_begin(command, &replaced), out);
-    words_write(command + replaced, size - replaced, out);
+    const unsigned given = words_write(command + replaced, command + size, out);
     for (size_t i = 0; i < CLUSTER_OPTIONS_MAX && cluster_options[i].name != NULL; i++) {
-        if (!needs_option(command, size, &cluster_options[i]))
-            continue;
-        fprintf(out, " %s ", cluster_options[i].name);
-        admin_word_write(cluster_options[i].value, out);
+        const struct cluster_option *option = &cluster_options[i];
+        if ((given >> i & 1) == 0 && !is_default(option) && takes_option(command, option->name)) {
+            fprintf(out, " %s ", option->name);
+            admin_word_write(option->value, out);
+        }
     }
 }
 
-char *admin_shown(const char *plain)
+char *admin_shown(const char *message)
 {
     char *complete;
     size_t size;
     FILE *out = open_memstream(&complete, &size);
     TORC_ASSERT(out != NULL);
-    const char *rest = plain, *begin, *end;
-    while ((begin = strstr(rest, "`torc-admin ")) != NULL &&
-           (end = strchr(begin + 1, '`')) != NULL) {
+    const char *rest = message, *begin, *end;
+    while ((begin = strstr(rest, COMMAND_MARK)) != NULL && (end = strchr(begin + 1, '`')) != NULL) {
         fwrite(rest, 1, (size_t)(begin + 1 - rest), out);
         admin_command_write(begin + 1, (size_t)(end - begin - 1), out);
         fputc('`', out);

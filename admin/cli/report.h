@@ -11,10 +11,13 @@
 #include "admin/cli/text.h"
 
 /*
- * Messages suggest commands in back quotes: "`torc-admin status` says more". An operator who copies
- * such a command must reach the same cluster. So admin_print, admin_fail and admin_refuse add the
- * --nodes and --dir of this command line to each command that lacks them. They also begin it as the
- * user types it, see admin_command_begin.
+ * The format of messages has one mark: a command of torc-admin stands in back quotes, as in
+ * "`torc-admin status` says more". An operator who copies it must reach the same cluster. So
+ * admin_print, admin_fail and admin_refuse hand what is marked to admin_command_write, which builds
+ * the command from these words and the options of this run. The words outside the mark are never read.
+ *
+ * The author of a message cannot build the command itself: nodes, pure cores and running services
+ * write many of them, and only the run that shows one knows how its operator names the cluster.
  */
 
 /* Stores one of these options. Borrows the texts. */
@@ -32,7 +35,7 @@ void admin_word_write(const char *word, FILE *out);
 /* Returns the same, for a word that is short, such as a path. */
 struct admin_text admin_word(const char *word);
 
-/* Writes a command of torc-admin that has `size` bytes, and completes it as described above. */
+/* Writes a command of torc-admin that has `size` bytes, with the cluster options of this run that it takes and lacks. */
 void admin_command_write(const char *command, size_t size, FILE *out);
 
 /* Prints a text, and completes the commands in it as described above. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/slice.h"
 #include "lib/base/version.h"
 #include "paxos/consensus.h"
 #include "ring/cluster/balancing_codec.h"
@@ -226,6 +227,12 @@ static const struct admin_router_table *routers_read(struct admin_report_memory 
         .refused_peer = wire_router_text_fits(from->refused_peer) ? from->refused_peer : "");
 }
 
+/* A follower of 0.23 sends only the text. No other code of torc-admin reads a sentence of torc. */
+static bool is_superseded_for_previous_release(const Torc__Wire__ToolReport *from)
+{
+    return base_starts_with(from->trouble, "a replica of the source has become a primary");
+}
+
 static struct admin_tool_report tool_read(const Torc__Wire__ToolReport *from)
 {
     /* clang-format off */
@@ -234,7 +241,8 @@ static struct admin_tool_report tool_read(const Torc__Wire__ToolReport *from)
         SAME(trouble), SAME(age_ms), SAME(interval_ms), SAME(point), SAME(point_ms),
         SAME(oldest_ms), SAME(lag_bytes), SAME(lag_ms), SAME(promotion_wait_ms), SAME(source),
         SAME(verified_age_ms), SAME(damaged_objects), SAME(keep_ms), SAME(vnodes_missing),
-        SAME(catches_up), SAME(is_superseded), SAME(is_damaged), SAME(is_unreadable)};
+        SAME(catches_up), SAME(is_damaged), SAME(is_unreadable),
+        .is_superseded = from->is_superseded || is_superseded_for_previous_release(from)};
     /* clang-format on */
 }
 

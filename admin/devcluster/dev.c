@@ -108,7 +108,7 @@ int admin_dev_ps_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin dev ps [--dir DIR] [--json]",
         "Lists the processes of a dev cluster, running or down, and the addresses at which "
-        "they\nserve /metrics, /healthz and /readyz.\n",
+        "they\nserve /metrics, /healthz and /readyz.\n" ADMIN_EXIT_HELP,
         "  torc-admin dev ps\n"
         "  torc-admin dev ps --json | jq -r '.[] | select(.state == \"down\") | .id'\n",
         0, 0};

@@ -163,7 +163,7 @@ int admin_dev_replace_main(int argc, char **argv)
         "Gives process ID (s1, s2, ..., or its node's number) an empty data directory, and waits\n"
         "until the other nodes have filled it and its replicas vote. The node gets a new number.\n"
         "A cluster that does not run is started. With --json, the last line is that of `node "
-        "replace`.\n",
+        "replace`.\n" ADMIN_EXIT_HELP,
         "  torc-admin dev replace s2\n", 1, 1};
     int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)

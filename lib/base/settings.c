@@ -14,11 +14,12 @@ static void error_add(struct base_settings_error *error, const char *format, va_
     static const char more[] = "\n(there are more errors)";
     size_t used = strlen(error->text), room = sizeof(error->text) - sizeof(more) - used;
     error->count++;
-    if (strstr(error->text, more) != NULL)
+    if (error->is_full)
         return;
     char line[SETTINGS_LINE_SIZE_MAX];
     vsnprintf(line, sizeof(line), format, arguments);
-    if (strlen(line) + 1 < room)
+    error->is_full = strlen(line) + 1 >= room;
+    if (!error->is_full)
         snprintf(error->text + used, room, "%s%s", used == 0 ? "" : "\n", line);
     else
         memcpy(error->text + used, more, sizeof(more));
@@ -274,6 +275,10 @@ void base_settings_flaw(const struct base_settings *settings, struct base_settin
     if (origins[i].refused || origins[j].refused || origins[i].kind == SETTINGS_ORIGIN_NONE ||
         origins[j].kind == SETTINGS_ORIGIN_NONE)
         return;
+    const size_t used = strlen(error->text);
+    const uint16_t line_at = (uint16_t)(error->is_full ? 0 : used + (used > 0));
+    error->line_at[i] = error->is_named[i] ? error->line_at[i] : line_at;
+    error->line_at[j] = error->is_named[j] ? error->line_at[j] : line_at;
     error->is_named[i] = error->is_named[j] = true;
     origin_write(settings, i, place, sizeof(place));
     if (place[0] == '\0')

@@ -94,7 +94,10 @@ struct base_settings_error {
     /* One line per error: where it is, what was found, and what is expected. Lines are separated by
      * "\n". If the text is full, its last line says that there are more errors. */
     char text[4096];
-    bool is_named[BASE_SETTINGS_COUNT_MAX]; /* By setting: base_settings_flaw has named it. */
+    bool is_full;
+    /* By setting: whether base_settings_flaw has named it, and where the first such line begins. */
+    bool is_named[BASE_SETTINGS_COUNT_MAX];
+    uint16_t line_at[BASE_SETTINGS_COUNT_MAX];
 };
 
 struct base_settings; /* Opaque: the table, the target, and where each value came from. */

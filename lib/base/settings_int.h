@@ -46,6 +46,7 @@ struct base_settings {
 
 /* True if the setting is a size that may be "auto", which is 0 in the target. */
 bool settings_value_takes_auto(const struct base_settings_item *item);
+bool settings_value_has_units(const struct base_settings_item *item);
 /* Sets a value and returns NULL. If the text is invalid, changes nothing and returns what is
  * expected, as the end of "it must be ...". The returned text is in buffer or static. */
 const char *settings_value_set(const struct base_settings_item *item, void *at, const char *text,

@@ -13,7 +13,7 @@ static const char *values_text(const struct base_settings_item *item,
                                char buffer[SETTINGS_TEXT_SIZE_MAX])
 {
     const char *wanted = settings_value_wanted(item, buffer, SETTINGS_TEXT_SIZE_MAX);
-    if (strstr(wanted, "(units: ") != NULL)
+    if (settings_value_has_units(item))
         buffer[strcspn(buffer, ",")] = '\0';
     return wanted;
 }

@@ -83,17 +83,6 @@ static void try_value(struct base_settings *trial, size_t i, const char *value,
         snprintf(refusal, BASE_SETTINGS_REFUSAL_SIZE, "it must be %.240s", wanted);
 }
 
-/* Returns the first line of the flaws that has the setting's name. */
-static const char *line_about(const struct base_settings_error *flaws, const char *name)
-{
-    const char *line = strstr(flaws->text, name);
-    if (line == NULL)
-        return flaws->text;
-    while (line > flaws->text && line[-1] != '\n')
-        line--;
-    return line;
-}
-
 /* Drops the stored values that do not fit other settings. True: it has dropped one, which may cause
  * another flaw. Without any stored value there is none, since the start has checked the local ones. */
 static bool drop_unrelated(struct base_settings *trial, struct base_settings_outcome *outcomes)
@@ -106,7 +95,7 @@ static bool drop_unrelated(struct base_settings *trial, struct base_settings_out
     for (size_t i = 0; i < trial->count; i++) {
         if (!flaws.is_named[i] || trial->origins[i].kind != SETTINGS_ORIGIN_STORED)
             continue;
-        const char *line = line_about(&flaws, trial->items[i].name);
+        const char *line = flaws.text + flaws.line_at[i];
         snprintf(outcomes[i].refusal, sizeof(outcomes[i].refusal), "%.*s", (int)strcspn(line, "\n"),
                  line);
         set_default(trial, i);

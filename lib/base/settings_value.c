@@ -121,6 +121,14 @@ static bool names_milliseconds(const char *name)
     return size > 3 && strcmp(name + size - 3, "_ms") == 0;
 }
 
+bool settings_value_has_units(const struct base_settings_item *item)
+{
+    const enum base_settings_type type = item->type;
+    return type == BASE_SETTINGS_SIZE || type == BASE_SETTINGS_RATE ||
+           type == BASE_SETTINGS_DURATION || type == BASE_SETTINGS_SECONDS ||
+           type == BASE_SETTINGS_MILLISECONDS || type == BASE_SETTINGS_MICROSECONDS;
+}
+
 static struct base_units_form form_of(const struct base_settings_item *item)
 {
     switch (item->type) {

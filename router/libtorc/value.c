@@ -92,49 +92,65 @@ static void value_copy(struct base_bytes *rest, struct room *room, struct torc_v
 
 /* ---- Outcomes ---- */
 
-static bool has_code(const struct torc_value *error, const char *code)
+static bool has_code(const char *error, const char *code)
 {
-    return strncmp(error->bytes.data, code, strlen(code)) == 0;
+    return strncmp(error, code, strlen(code)) == 0;
 }
 
 /* Commands give only a text, which may come from a node of any version. Only its beginning counts, since the rest may
  * quote the caller's words. */
-static const struct {
+static const struct error_row {
     const char *beginning;
     enum torc_status status;
-} error_statuses[] = {
-    {"TIMEOUT ", TORC_TIMEOUT},
-    {"UNBLOCKED ", TORC_CLOSED},
-    {"LOADING ", TORC_LOADING},
-    {"ERR the limits of sizes have just changed", TORC_BUSY},
-    {"ERR a producer ID or an idempotent ID may have", TORC_TOO_LARGE},
-    {"ERR an element is larger", TORC_TOO_LARGE},
-    {"ERR command is too large", TORC_TOO_LARGE},
-    {"ERR key is too large", TORC_TOO_LARGE},
-    {"ERR string exceeds maximum allowed size", TORC_TOO_LARGE},
-    {"ERR the command is too large", TORC_TOO_LARGE},
-    {"ERR the keys are longer", TORC_TOO_LARGE},
-    {"ERR the queued commands are larger", TORC_TOO_LARGE},
-    {"ERR the value is too large", TORC_TOO_LARGE},
-    {"ERR the values are too long", TORC_TOO_LARGE},
-    {"ERR too many ", TORC_TOO_LARGE},
-    {"ERR value is too large", TORC_TOO_LARGE},
-    {"ERR value would be larger", TORC_TOO_LARGE},
-    {"ERR refused: SWAPDB needs", TORC_UNSUPPORTED},
+    enum libtorc_limit limit;
+} error_rows[] = {
+    {"TIMEOUT ", TORC_TIMEOUT, LIBTORC_NO_LIMIT},
+    {"UNBLOCKED ", TORC_CLOSED, LIBTORC_NO_LIMIT},
+    {"LOADING ", TORC_LOADING, LIBTORC_NO_LIMIT},
+    {"ERR the limits of sizes have just changed", TORC_BUSY, LIBTORC_NO_LIMIT},
+    {"ERR a producer ID or an idempotent ID may have", TORC_TOO_LARGE, LIBTORC_NO_LIMIT},
+    {"ERR all libraries together", TORC_INVALID, LIBTORC_VALUE_LIMIT},
+    {"ERR an element is larger", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
+    {"ERR command is too large", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
+    {"ERR key is too large", TORC_TOO_LARGE, LIBTORC_KEY_LIMIT},
+    {"ERR string exceeds maximum allowed size", TORC_TOO_LARGE, LIBTORC_STRING_LIMIT},
+    {"ERR the command is too large", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
+    {"ERR the keys are longer", TORC_TOO_LARGE, LIBTORC_NO_LIMIT},
+    {"ERR the queued commands are larger", TORC_TOO_LARGE, LIBTORC_TRANSACTION_LIMIT},
+    {"ERR the string has grown beyond", TORC_INVALID, LIBTORC_VALUE_LIMIT},
+    {"ERR the value is too large", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
+    {"ERR the values are too long", TORC_TOO_LARGE, LIBTORC_NO_LIMIT},
+    {"ERR too many elements", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
+    {"ERR too many ", TORC_TOO_LARGE, LIBTORC_NO_LIMIT},
+    {"ERR value is too large", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
+    {"ERR value would be larger", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
+    {"ERR refused: SWAPDB needs", TORC_UNSUPPORTED, LIBTORC_NO_LIMIT},
+    {"ERR refused: the transaction is too large", TORC_TOO_LARGE, LIBTORC_TRANSACTION_LIMIT},
+    {"", TORC_INVALID, LIBTORC_NO_LIMIT},
 };
+
+static const struct error_row *row_of(const char *error)
+{
+    const struct error_row *row = error_rows;
+    while (!has_code(error, row->beginning))
+        row++;
+    return row;
+}
+
+enum libtorc_limit libtorc_reply_limit(const struct torc_reply *reply)
+{
+    const struct error_row *row = row_of(reply->text);
+    const bool is_refusal_of_size =
+        reply->status == TORC_TOO_LARGE && row->status != TORC_TOO_LARGE;
+    return is_refusal_of_size ? LIBTORC_VALUE_LIMIT : row->limit;
+}
 
 /* router/command/error.c begins an error with UNKNOWN whenever the command may have changed something. */
 static enum torc_status status_of(const struct torc_value *error, enum torc_status refusal)
 {
-    if (has_code(error, "UNKNOWN "))
+    if (has_code(error->bytes.data, "UNKNOWN "))
         return TORC_UNKNOWN;
-    if (refusal != TORC_OK)
-        return libtorc_refusal_status(refusal);
-    for (size_t i = 0; i < sizeof(error_statuses) / sizeof(error_statuses[0]); i++) {
-        if (has_code(error, error_statuses[i].beginning))
-            return error_statuses[i].status;
-    }
-    return TORC_INVALID;
+    return refusal != TORC_OK ? libtorc_refusal_status(refusal) : row_of(error->bytes.data)->status;
 }
 
 static void outcome_set(struct torc_reply *reply, const struct libtorc_replied *replied)

@@ -20,4 +20,14 @@ struct libtorc_replied {
 
 struct torc_reply *libtorc_reply_of_resp(const struct libtorc_replied *replied);
 
+enum libtorc_limit {
+    LIBTORC_NO_LIMIT,
+    LIBTORC_KEY_LIMIT,
+    LIBTORC_VALUE_LIMIT, /* Also stands for the size of a request. */
+    LIBTORC_STRING_LIMIT,
+    LIBTORC_TRANSACTION_LIMIT,
+};
+/* For torc-admin: the setting for sizes at which a command has failed. */
+enum libtorc_limit libtorc_reply_limit(const struct torc_reply *reply);
+
 #endif /* TORC_ROUTER_LIBTORC_VALUE_H */

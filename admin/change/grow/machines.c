@@ -9,6 +9,7 @@
 #include "admin/cli/wait.h"
 #include "admin/client/names.h"
 #include "admin/client/numbers.h"
+#include "lib/base/minmax.h"
 #include "lib/net/address.h"
 
 enum {
@@ -67,7 +68,7 @@ static int find_joiners(struct admin_resize *run, const char *const *words, size
     joiners->address_count = names.count;
     joiners->whole_machines = !run->way->is_single || run->way->adds;
     joiners->leavers = &run->asked;
-    joiners->patience_ms = JOINER_PATIENCE_MS;
+    joiners->patience_ms = base_min(JOINER_PATIENCE_MS, run->command.patience_ms);
     int code = admin_joiners_find(joiners, &run->command.view);
     return code != 0 ? code : admin_joiners_check(joiners, &run->command.view.map);
 }

@@ -541,9 +541,8 @@ int admin_ring_plan_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin ring plan [--by MEASURE] [--weight SHARD=N]... [OPTIONS]",
         "Shows what `torc-admin rebalance` would do now, and changes nothing: what each shard has\n"
-        "and would have, and how much data would move.\n"
-        "\n"
-        "Fields of --json:\n" PLAN_FIELDS,
+        "and would have, and how much data would move.\n" ADMIN_EXIT_HELP
+        "\nFields of --json:\n" PLAN_FIELDS,
         "  torc-admin ring plan\n"
         "  torc-admin ring plan --by size\n"
         "  torc-admin ring plan --weight 4=2\n"

@@ -258,9 +258,7 @@ static void list_print_json(const struct admin_status *status, const struct admi
 static const struct admin_usage usage = {
     "torc-admin move list [--nodes ADDRESSES | --dir DIR] [--json]",
     "Shows the vnodes that move between shards now: what was sent, since when, what one\n"
-    "waits for, and why they move.\n"
-    "\n"
-    "Fields of --json:\n"
+    "waits for, and why they move.\n" ADMIN_EXIT_HELP "\nFields of --json:\n"
     "  map_version  version of the cluster map\n"
     "  left         how many vnodes are not yet in the shard that should have them\n"
     "  paused       whether moves are paused\n"

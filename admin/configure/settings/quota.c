@@ -66,9 +66,7 @@ int admin_usage_main(int argc, char **argv)
         "torc-admin usage [OPTIONS]",
         "Shows the bytes of each database with its quota, and what the clients of each user use "
         "in\n"
-        "all routers together (docs/run/tenants.md).\n"
-        "\n"
-        "Fields of --json:\n"
+        "all routers together (docs/run/tenants.md).\n" ADMIN_EXIT_HELP "\nFields of --json:\n"
         "  databases[]     database, bytes, quota_bytes (or null), full (it refuses more data)\n"
         "  missing_shards  the shards that the sums lack\n"
         "  users[]         user, clients, commands_per_s, bytes_in_per_s, bytes_out_per_s, and\n"
@@ -113,7 +111,7 @@ int admin_quota_set_main(int argc, char **argv)
         "torc-admin quota set DATABASE SIZE [OPTIONS]",
         "Limits the bytes of a database's keys and values. Once it has so many, commands that add\n"
         "data get an error, while reads and deletes continue. The size 0 removes the quota.\n"
-        "`torc-admin usage` shows all quotas (docs/run/tenants.md#quotas).\n",
+        "`torc-admin usage` shows all quotas (docs/run/tenants.md#quotas).\n" ADMIN_EXIT_HELP,
         "  torc-admin quota set 3 10GiB\n", 2, 2};
     int64_t database;
     uint64_t bytes;

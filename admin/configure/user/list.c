@@ -18,9 +18,8 @@ int admin_user_list_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin user list [OPTIONS]",
         "Prints the users of Redis clients as an ACL file, `default` first. It has the hashes of\n"
-        "their passwords.\n"
-        "\n"
-        "Fields of --json: users, each with name and rules\n",
+        "their passwords.\n" ADMIN_EXIT_HELP
+        "\nFields of --json: users, each with name and rules\n",
         "  torc-admin user list --nodes tcp://10.0.0.1:7380\n", 0, 0};
     struct admin_command_line line;
     int code = admin_command_line_read(&usage, NULL, argc, argv, &line);

@@ -131,9 +131,7 @@ int admin_key_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin key NAME [--nodes ADDRESSES | --dir DIR] [--json]",
         "Shows where a key lives (token, vnode, shard, leader, replicas) and its value's type,\n"
-        "size, version and expiry, read from the leader.\n"
-        "\n"
-        "Fields of --json:\n"
+        "size, version and expiry, read from the leader.\n" ADMIN_EXIT_HELP "\nFields of --json:\n"
         "  key, token      the key, and its place on the ring\n"
         "  vnode, epoch    the part of the ring, and the version of its ownership\n"
         "  group, leader   the shard that has it, and the node that leads that (or null)\n"

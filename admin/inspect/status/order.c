@@ -98,18 +98,21 @@ void admin_status_order_progress(const struct admin_status *status,
     const struct admin_node_report *leader = admin_status_judge(status);
     const bool is_led = leader != NULL;
     const struct admin_order_status *told = is_led ? leader->order : NULL;
+    *ret_progress =
+        (struct admin_order_progress){.is_for_nodes = !cluster_order_has_one_step(order),
+                                      .keeps_shards = order->kind == CLUSTER_ORDER_REPLACE,
+                                      .is_blocked = !is_led};
     if (told == NULL || told->number != order->number) {
-        *ret_progress = (struct admin_order_progress){.is_blocked = !is_led};
         set_texts(ret_progress, cluster_step_name(order->step), "unknown",
                   is_led ? "the leader of shard 0 has not reported yet"
                          : "shard 0 has no leader that answers");
         return;
     }
-    *ret_progress = (struct admin_order_progress){.subject = told->subject,
-                                                  .bytes_left = told->bytes_left,
-                                                  .left_ms = told->is_blocked ? 0 : told->left_ms,
-                                                  .waited_ms = told->waited_ms,
-                                                  .is_blocked = told->is_blocked};
+    ret_progress->subject = told->subject;
+    ret_progress->bytes_left = told->bytes_left;
+    ret_progress->left_ms = told->is_blocked ? 0 : told->left_ms;
+    ret_progress->waited_ms = told->waited_ms;
+    ret_progress->is_blocked = told->is_blocked;
     set_texts(ret_progress, told->step, told->wait, told->text);
     add_own_findings(status, ret_progress);
 }
@@ -187,30 +190,41 @@ struct admin_text admin_status_order_title(const struct cluster_map *map,
 }
 
 /* The leader sends the step's name for programs. A later version may have steps that this one does not know. */
-static const char *step_words(const char *name)
+/* An order for nodes passes all steps, also those that have nothing to do for it. Each step first waits for the work of
+ * the one before it. So a step's own name may tell of work that nobody has ordered. */
+static enum cluster_step step_shown(const struct admin_order_progress *progress)
 {
-    static const char *const words[CLUSTER_STEP_END] = {
-        [CLUSTER_STEP_KEEP_VNODES] = "giving up moves of vnodes",
-        [CLUSTER_STEP_KEEP_REPLICAS] = "giving up moves of replicas",
-        [CLUSTER_STEP_NODES] = "preparing the nodes",
-        [CLUSTER_STEP_ADD_SHARDS] = "adding shards",
-        [CLUSTER_STEP_EARLY_REPLICAS] = "placing replicas",
-        [CLUSTER_STEP_VNODES] = "moving vnodes",
-        [CLUSTER_STEP_REMOVE_SHARDS] = "removing shards",
-        [CLUSTER_STEP_LATE_REPLICAS] = "evening out replicas",
-        [CLUSTER_STEP_LEADERS] = "choosing leaders",
-        [CLUSTER_STEP_REMOVE_NODES] = "removing nodes"};
-    for (enum cluster_step step = 0; step < CLUSTER_STEP_END; step++) {
-        if (strcmp(cluster_step_name(step), name) == 0)
-            return words[step];
-    }
-    return "working";
+    enum cluster_step step = 0;
+    while (step < CLUSTER_STEP_END && strcmp(cluster_step_name(step), progress->step) != 0)
+        step++;
+    if (progress->wait == ORDER_WAIT_NEW_SHARD)
+        return CLUSTER_STEP_ADD_SHARDS;
+    if (progress->is_for_nodes && step == CLUSTER_STEP_ADD_SHARDS)
+        return CLUSTER_STEP_NODES;
+    const bool is_of_shards = step == CLUSTER_STEP_VNODES || step == CLUSTER_STEP_REMOVE_SHARDS;
+    const bool awaits_shards = progress->wait == ORDER_WAIT_VNODES ||
+                               progress->wait == ORDER_WAIT_PAUSED ||
+                               progress->wait == ORDER_WAIT_OLD_SHARD;
+    return progress->keeps_shards && is_of_shards && !awaits_shards ? CLUSTER_STEP_EARLY_REPLICAS
+                                                                    : step;
 }
 
 struct admin_text admin_status_order_line(const struct admin_order_progress *progress)
 {
+    static const char *const words[] = {[CLUSTER_STEP_KEEP_VNODES] = "giving up moves of vnodes",
+                                        [CLUSTER_STEP_KEEP_REPLICAS] =
+                                            "giving up moves of replicas",
+                                        [CLUSTER_STEP_NODES] = "preparing the nodes",
+                                        [CLUSTER_STEP_ADD_SHARDS] = "adding shards",
+                                        [CLUSTER_STEP_EARLY_REPLICAS] = "placing replicas",
+                                        [CLUSTER_STEP_VNODES] = "moving vnodes",
+                                        [CLUSTER_STEP_REMOVE_SHARDS] = "removing shards",
+                                        [CLUSTER_STEP_LATE_REPLICAS] = "evening out replicas",
+                                        [CLUSTER_STEP_LEADERS] = "choosing leaders",
+                                        [CLUSTER_STEP_REMOVE_NODES] = "removing nodes",
+                                        [CLUSTER_STEP_END] = "working"};
     struct admin_text text = admin_text("%s%s: %s", progress->is_blocked ? "blocked while " : "",
-                                        step_words(progress->step), progress->text);
+                                        words[step_shown(progress)], progress->text);
     if (progress->bytes_left > 0 && !progress->is_blocked)
         admin_text_add(&text, "; %s left", admin_bytes(progress->bytes_left).text);
     if (progress->left_ms > 0 && !progress->is_blocked)

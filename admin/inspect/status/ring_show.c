@@ -169,9 +169,8 @@ static const struct admin_usage usage = {
     "Shows each shard's vnodes, nodes, size and load, the largest and the busiest vnodes, and\n"
     "the last decisions to move something. The load counts reads, writes and their bytes, as the\n"
     "number of small reads that cost as much.\n"
-    "A shard that lacks a replica says so, and whether it could lose another.\n"
-    "\n"
-    "Fields of --json:\n"
+    "A shard that lacks a replica says so, and whether it could lose another.\n" ADMIN_EXIT_HELP
+    "\nFields of --json:\n"
     "  map_version, vnodes  version of the cluster map; how many vnodes there are\n"
     "  moves                how many of them are to move to another shard\n"
     "  groups[]             of each shard: group (its id), vnodes, share (0 to 1), nodes, "

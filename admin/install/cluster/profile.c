@@ -782,7 +782,8 @@ int admin_cluster_cert_main(int argc, char **argv)
         "A certificate from your own CA stays as it is, and --hosts only adds the seeds.\n\n"
         "--standby-of replaces the profile's CA and password, and keeps them as NAME.old. Repeat "
         "it\n"
-        "when the source has got further names or another CA (docs/run/standby.md).\n",
+        "when the source has got further names or another CA "
+        "(docs/run/standby.md).\n" ADMIN_EXIT_HELP,
         "  torc-admin cluster cert --profile prod\n"
         "  torc-admin cluster cert --profile prod --hosts d\n"
         "  torc-admin cluster cert --profile dr --standby-of prod\n",
@@ -808,7 +809,7 @@ int admin_cluster_invite_main(int argc, char **argv)
         "cluster.yaml,\n"
         "cluster.key, router.key, tls.crt or tls.key in DIR.\n\n"
         "It refuses files with which no router could serve. If the change can lock clients or\n"
-        "nodes out, as another CA does, it needs a yes, and so does torc-setup.\n",
+        "nodes out, as another CA does, it needs a yes, and so does torc-setup.\n" ADMIN_EXIT_HELP,
         "  torc-admin cluster invite --profile prod\n", 0, 0};
     int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
     if (code >= 0)

@@ -283,7 +283,8 @@ static const struct admin_usage usage = {
     "profile's keys and password in the cluster, and waits until the shards serve.\n"
     "A node may also be given as ID=ADDRESS=STORAGE, with the storage id that `format` printed.\n"
     "All nodes need that form then, and --cluster. The command checks them, and does not ask.\n"
-    "It brings no data back: do not run it for a node that lost its data directory.\n",
+    "It brings no data back: do not run it for a node that lost its data "
+    "directory.\n" ADMIN_EXIT_HELP,
     "  torc-admin init --profile prod\n"
     "  torc-admin init --nodes db1,db2,db3:7402 --shards 12\n"
     "  torc-admin init --nodes NODES --consensus raft\n"

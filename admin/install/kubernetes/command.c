@@ -112,7 +112,8 @@ static const struct admin_usage usage = {
     "that pod's volume. It renews the routers' certificate 30 days before the expiry.\n"
     "\n"
     "The command runs until a signal stops it, and repeats a step that fails. It makes the file\n"
-    "DIR/ready once the cluster has N nodes. docs/run/kubernetes.md describes the chart.\n",
+    "DIR/ready once the cluster has N nodes. docs/run/kubernetes.md describes the "
+    "chart.\n" ADMIN_EXIT_HELP,
     "  torc-admin kubernetes torc --count 3 --hosts 'torc-node-#.torc-nodes.default.svc' \\\n"
     "      --names torc,torc.default.svc --work-dir /state\n",
     1, 1};

@@ -77,21 +77,16 @@ static void command_name(struct admin_applier *applier, const struct admin_sourc
     applier->value_size = value_size_of(command);
 }
 
-static bool is_of_limit(const char *error)
-{
-    return strstr(error, "_size_max") != NULL || strstr(error, "too large") != NULL;
-}
-
-/* Whether a higher limit may let the command pass that has failed with this error. */
-static bool can_raise_limit(const struct admin_applier *applier, const char *error)
+/* Whether a higher limit may let the command pass. */
+static bool can_raise_limit(const struct admin_applier *applier, enum libtorc_limit limit)
 {
     const struct wire_limits *limits = &applier->config.site->view->map.limits;
-    if (strstr(error, "key_size_max") != NULL)
+    if (limit == LIBTORC_KEY_LIMIT)
         return limits->key_size_max < CLUSTER_KEY_LIMIT_MAX &&
                applier->key_size <= CLUSTER_KEY_LIMIT_MAX;
-    if (strstr(error, "string_size_max") != NULL)
+    if (limit == LIBTORC_STRING_LIMIT)
         return true; /* Its highest value is Redis's limit. */
-    return is_of_limit(error) && limits->value_size_max < CLUSTER_VALUE_LIMIT_MAX &&
+    return limit == LIBTORC_VALUE_LIMIT && limits->value_size_max < CLUSTER_VALUE_LIMIT_MAX &&
            applier->value_size <= CLUSTER_VALUE_LIMIT_MAX;
 }
 
@@ -109,15 +104,15 @@ static enum admin_follow_outcome stop_at_scope(struct admin_applier *applier,
 }
 
 static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
-                                                 struct base_bytes reason, bool has_keys)
+                                                 struct base_bytes reason, enum libtorc_limit limit,
+                                                 bool has_keys)
 {
     struct admin_follow_site *site = applier->config.site;
     struct admin_text shown = admin_source_show(reason); /* The reason may be the site's trouble. */
     /* The error advises a setting of routers, which does not reach the router in this process. */
-    if (strstr(shown.text, "transaction_size_max") != NULL &&
-        strstr(shown.text, "value_size_max") == NULL)
+    if (limit == LIBTORC_TRANSACTION_LIMIT)
         shown = admin_text("it works on more than 256 MiB of data");
-    bool can_raise = can_raise_limit(applier, shown.text);
+    bool can_raise = can_raise_limit(applier, limit);
     ADMIN_STORE(site->trouble,
                 "the source's command %s cannot be applied: %s. %s%s%s the source's clients from "
                 "sending such commands, and add --restart, which takes a new snapshot",
@@ -329,7 +324,7 @@ static enum admin_follow_outcome failure_judge(struct admin_applier *applier,
     if (applier->refusals < REFUSALS_MAX || gathered->count == 0)
         return ADMIN_FOLLOW_AGAIN;
     return stop_at_command(applier, base_bytes_text(applier->config.site->trouble),
-                           gathered->has_keys);
+                           applier->config.site->limit, gathered->has_keys);
 }
 
 enum admin_follow_outcome admin_applier_step(struct admin_applier *applier,
@@ -347,7 +342,8 @@ enum admin_follow_outcome admin_applier_step(struct admin_applier *applier,
     if (gathered.verdict != ADMIN_SCOPE_TAKEN)
         return stop_at_scope(applier, gathered.verdict);
     if (gathered.alone.kind == ADMIN_EFFECT_REFUSED)
-        return stop_at_command(applier, base_builder_bytes(&applier->error), gathered.has_keys);
+        return stop_at_command(applier, base_builder_bytes(&applier->error), LIBTORC_NO_LIMIT,
+                               gathered.has_keys);
     if (stream->offset == stored->offset &&
         strcmp(stream->replication_id, stored->replication_id) == 0 &&
         admin_source_peer_equal(&stream->server, &stored->server))
@@ -359,7 +355,7 @@ enum admin_follow_outcome admin_applier_step(struct admin_applier *applier,
     /* A suspect may have another content than in the source, so its command may fail here alone. All keys that the
      * command writes are suspects in `next`, and `--finish` repairs them. It cannot fetch a key above a limit. */
     if (outcome == ADMIN_FOLLOW_REFUSED && gathered.count == 1 && gathered.names_suspect &&
-        !is_of_limit(site->trouble))
+        site->limit == LIBTORC_NO_LIMIT)
         outcome = admin_follow_site_commit(site, base_bytes_text(""), next);
     base_builder_clear(&applier->batch); /* So only one primary at a time holds a batch. */
     if (outcome != ADMIN_FOLLOW_DONE)

@@ -30,12 +30,6 @@ enum {
 
 /* ---- The follower ---- */
 
-/* A follower of 0.23 sends only the text. */
-static bool is_superseded_for_previous_release(const struct admin_tool_report *report)
-{
-    return base_starts_with(report->trouble, "a replica of the source has become a primary");
-}
-
 /* Fails if another server than the source may take writes. */
 static int servers_check(struct finish *finish)
 {
@@ -43,7 +37,7 @@ static int servers_check(struct finish *finish)
     if (!admin_finish_servers_are_steady(finish, error))
         return admin_fail("%s. " CLOSED, error);
     const struct admin_tool_report *report = admin_finish_follower_report(finish->site.view);
-    if (report == NULL || !(report->is_superseded || is_superseded_for_previous_release(report)))
+    if (report == NULL || !report->is_superseded)
         return 0;
     return admin_fail(
         "%s. After a failover, by Sentinel or by hand, follow that server. If the application does "

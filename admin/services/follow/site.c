@@ -29,6 +29,7 @@ static enum admin_follow_outcome outcome_of(struct admin_follow_site *site,
         return ADMIN_FOLLOW_DONE;
     if (status == TORC_LOADING || status == TORC_CONDITION)
         return note(site, ADMIN_FOLLOW_AGAIN, "another command has changed the cluster's settings");
+    site->limit = libtorc_reply_limit(reply);
     bool is_refused =
         status == TORC_INVALID || status == TORC_TOO_LARGE || status == TORC_UNSUPPORTED;
     return note(site, is_refused ? ADMIN_FOLLOW_REFUSED : ADMIN_FOLLOW_AGAIN,

@@ -8,6 +8,7 @@
 
 #include "admin/client/view.h"
 #include "admin/services/follow/position.h"
+#include "router/libtorc/value.h"
 #include "router/torc.h"
 
 enum admin_follow_outcome {
@@ -40,7 +41,8 @@ struct admin_follow_site {
     struct base_builder row;               /* Its bytes, which may be of an older format. */
     uint64_t swaps;                        /* The cluster's number of SWAPDBs at the last read. */
     char trouble[ADMIN_SOURCE_ERROR_SIZE];
-    bool needs_restart; /* The trouble is of a spool, and only a new snapshot ends it. */
+    enum libtorc_limit limit; /* The last command that was refused has failed at this limit. */
+    bool needs_restart;       /* The trouble is of a spool, and only a new snapshot ends it. */
 };
 
 static inline bool admin_follow_is_marked(const struct admin_view *view)

@@ -275,6 +275,10 @@ SAMPLES = {
             for line in ("Torc__Wire__Place place;", "ProtobufCBinaryData data;", '#include "admin/client/messages.h"')
         ],
     ),
+    "sentences": (
+        [{"admin/x.c": 'if (strcmp(a, "file") == 0) puts("a local file");', "shard/x.c": 'strstr(a, "No space");'}],
+        [{"admin/x.c": 'strstr(a,\n"too large");'}, {"admin/x.c": 'base_starts_with(a, "a replica of");'}],
+    ),
     "batch-states": (
         [
             {"router/transaction/phase.c": "batch->phase = phase;"},

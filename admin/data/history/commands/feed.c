@@ -343,7 +343,7 @@ static const struct admin_usage usage = {
     "Each line also has `point`. A key or value that is not UTF-8 text, or has a zero byte, comes\n"
     "as key_base64 or value_base64. docs/use/feed.md has the details.\n"
     "\n"
-    "Without --after, the feed begins with a resync at the oldest point.\n",
+    "Without --after, the feed begins with a resync at the oldest point.\n" ADMIN_EXIT_HELP,
     "  torc-admin history feed /archive --after 81234\n"
     "  torc-admin history feed s3://bucket/prod --after latest --follow --match 'user:*'\n",
     1, 1};

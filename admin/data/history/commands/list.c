@@ -443,9 +443,8 @@ static const struct admin_usage usage = {
     "\n"
     "Times are in this machine's zone, and TIME is as for `history extract`. KEYS is the number\n"
     "at the end of a period, with stored scripts. A key counts once for each point that changes "
-    "it.\n"
-    "\n"
-    "Fields of --json. Each point in them has point, time (UTC) and time_ms, or is null.\n"
+    "it.\n" ADMIN_EXIT_HELP
+    "\nFields of --json. Each point in them has point, time (UTC) and time_ms, or is null.\n"
     "  cluster, interval_ms, vnodes_missing (in the newest point), damaged_points\n"
     "  oldest, newest  the complete points at both ends\n"
     "  gaps            before, after, cause (pause, incomplete or damage), reason (for people)\n"

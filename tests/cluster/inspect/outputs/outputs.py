@@ -86,6 +86,9 @@ def helps(cluster):
     commands = re.findall(r"^  ([a-z][a-z-]*(?: [a-z]+)?)  ", listed, re.MULTILINE)
     assert len(commands) > 80, listed
     lines = [["help"], ["help", "--all"]] + [[*command.split(), "--help"] for command in commands]
+    for words in lines[2:]:
+        text = run(processes.ADMIN, words, cluster.dir)
+        assert "Exit status" in text or "With --json, a command that fails" not in text, words
     assert record("helps", lines, cluster.dir) == 0
 
 

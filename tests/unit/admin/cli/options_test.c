@@ -124,7 +124,7 @@ Test(options, commands_with_json_take_yes, .init = cr_redirect_stdout)
     fflush(stdout);
     said[fread(said, 1, sizeof(said) - 1, cr_get_redirected_stdout())] = '\0';
     cr_assert_not_null(strstr(said, "  -y, --yes "), "%s", said);
-    cr_assert_not_null(strstr(said, "Exit status: 0"), "%s", said);
+    cr_assert_not_null(strstr(said, "With --json, a command that fails"), "%s", said);
 }
 
 /* --help succeeds, and the command does not run. */

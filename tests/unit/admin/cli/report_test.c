@@ -28,6 +28,8 @@ Test(report, suggested_commands_reach_the_same_cluster)
                  "a ` `torc-admin shard remove 4 --dir 'it'\\''s here'` or `--yes` or "
                  "`torc-admin status --dir 'it'\\''s here'`");
     expect_print("`torc-admin dev up --dir x` makes one", "`torc-admin dev up --dir x` makes one");
+    expect_print("`torc-admin hot --dir=x`", "`torc-admin hot --dir=x`");
+    expect_print("`torc-admin key a--dir`", "`torc-admin key a--dir --dir 'it'\\''s here'`");
     expect_print("`torc-admin not closed", "`torc-admin not closed");
     admin_cluster_option_add("--nodes", "tcp://10.0.0.1:7380,tcp://10.0.0.2:7380");
     admin_cluster_option_add("--dir", ".torc"); /* The default needs no option. */

@@ -69,6 +69,30 @@ Test(libtorc_value, errors_have_outcomes)
     }
 }
 
+Test(libtorc_value, an_error_tells_its_limit)
+{
+    static const struct {
+        const char *resp;
+        enum torc_status refusal;
+        enum libtorc_limit limit;
+    } rows[] = {
+        {"+OK\r\n", TORC_OK, LIBTORC_NO_LIMIT},
+        {"-ERR no such key_size_max\r\n", TORC_OK, LIBTORC_NO_LIMIT},
+        {"-ERR too many vertices\r\n", TORC_OK, LIBTORC_NO_LIMIT},
+        {"-ERR key is too large\r\n", TORC_OK, LIBTORC_KEY_LIMIT},
+        {"-ERR string exceeds maximum allowed size\r\n", TORC_OK, LIBTORC_STRING_LIMIT},
+        {"-ERR refused: a stored value is larger\r\n", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
+        {"-ERR refused: the transaction is too large\r\n", TORC_TOO_LARGE,
+         LIBTORC_TRANSACTION_LIMIT},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct torc_reply *reply =
+            reply_of(rows[i].resp, (struct libtorc_replied){.refusal = rows[i].refusal});
+        cr_assert_eq(libtorc_reply_limit(reply), rows[i].limit, "row %zu", i);
+        torc_reply_free(reply);
+    }
+}
+
 /* No part of a reply is taken for a whole one, and nothing is read behind its end. */
 Test(libtorc_value, a_cut_reply_is_malformed)
 {

@@ -339,6 +339,33 @@ Test(shard, remove_waits_until_the_shard_has_gone, .init = set_up, .timeout = 60
     cr_assert_eq(changes.removed, 0);
 }
 
+/* The shard is in the map, so a script must not take the end of the wait for a failure. */
+Test(shard, add_times_out_with_its_own_status, .init = set_up, .timeout = 60)
+{
+    struct changes changes = {.answer = TORC_OK};
+    for (uint32_t i = 0; i < NODES; i++)
+        replicas[GROUPS][i].used = 0;
+    cr_assert_eq(run(admin_shard_add_main, &changes, "--yes --timeout 1"), 3, "%s", admin_said());
+    cr_assert_eq(changes.added, GROUPS);
+}
+
+/* At this level a removal is no order. "No order is under way" would pass for its end. */
+Test(shard, work_without_an_order_is_not_watched_or_cancelled, .init = set_up, .timeout = 60)
+{
+    struct changes changes = {.answer = TORC_OK};
+    cr_assert_eq(run(admin_shard_remove_main, &changes, "--watch"), 0, "%s", admin_said());
+    groups[2].closing = 1;
+    nodes[2].state = CLUSTER_NODE_DRAINING;
+    for (int i = 0; i < 2; i++) {
+        const char *words = i == 0 ? "--watch" : "--cancel --yes";
+        cr_assert_eq(run(admin_shard_remove_main, &changes, words), 1);
+        cr_assert_not_null(strstr(admin_said(), "shard 2 is being removed"), "%s", admin_said());
+        cr_assert_eq(run(admin_node_remove_main, &changes, words), 1);
+        cr_assert_not_null(strstr(admin_said(), "node 3 gives its replicas up"), "%s",
+                           admin_said());
+    }
+}
+
 /* The exit status says whether all shards are served. */
 Test(shard, list_tells_who_serves, .init = set_up, .timeout = 60)
 {

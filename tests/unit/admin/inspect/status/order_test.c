@@ -54,6 +54,18 @@ static const char *shown(void)
 
 #define SAYS(words) cr_assert_not_null(strstr(shown(), words), "%s", said)
 
+Test(status_order, steps_that_do_nothing_for_the_order_are_not_named)
+{
+    lead(0, 0, 1);
+    told.step = "add_shards";
+    SAYS("preparing the nodes: 2 replicas left to move");
+    told.step = "remove_shards";
+    SAYS("placing replicas: 2 replicas left to move");
+    told.step = "early_replicas";
+    told.wait = "new_shard";
+    SAYS("adding shards: ");
+}
+
 Test(status_order, the_leader_of_shard_0_tells_the_progress)
 {
     SAYS("replace d with node 3; blocked while preparing the nodes: shard 0 has no leader");

@@ -12,6 +12,7 @@ static struct admin_follow_position stored = {
 static struct admin_excluded excluded;
 static struct admin_view view;
 static const char *refusal = "ERR no number";
+static enum libtorc_limit limit;
 static uint64_t increments, swaps;
 static bool loses_answers; /* Each write takes effect, and the applier does not hear of it. */
 
@@ -28,6 +29,7 @@ enum admin_follow_outcome admin_follow_site_commit(struct admin_follow_site *sit
 {
     if (resp.size > 0 && memchr(resp.data, 'D', resp.size) != NULL) {
         snprintf(site->trouble, sizeof(site->trouble), "%s", refusal);
+        site->limit = limit;
         return ADMIN_FOLLOW_REFUSED;
     }
     increments += resp.size / strlen(INCR);
@@ -100,17 +102,29 @@ Test(applier, leaves_excluded_keys_out_and_stops_at_a_mix)
     cr_assert(increments == 2 && excluded.listed_count == 1);
 }
 
+Test(applier, advises_raising_a_limit)
+{
+    limit = LIBTORC_KEY_LIMIT;
+    cr_assert_not_null(strstr(apply(WRONG), "Raise the limit"));
+}
+
+Test(applier, does_not_pass_on_advice_for_routers)
+{
+    limit = LIBTORC_TRANSACTION_LIMIT;
+    cr_assert_not_null(strstr(apply(WRONG), "more than 256 MiB of data. To continue without"));
+}
+
 Test(applier, does_not_advise_raising_a_limit_at_its_maximum)
 {
     view.map.limits.value_size_max = 14 << 20;
-    refusal = "ERR value would be larger than the limit value_size_max";
+    limit = LIBTORC_VALUE_LIMIT;
     const char *trouble = apply(WRONG);
     cr_assert(strstr(trouble, "Raise") == NULL && strstr(trouble, "--exclude PATTERN") != NULL);
 }
 
 Test(applier, does_not_advise_raising_a_limit_that_cannot_reach_the_offset)
 {
-    refusal = "ERR value would be larger than the limit value_size_max";
+    limit = LIBTORC_VALUE_LIMIT;
     const char *trouble = apply("*4\r\n$6\r\nSETBIT\r\n$1\r\nD\r\n$9\r\n200000000\r\n$1\r\n1\r\n");
     cr_assert(strstr(trouble, "Raise") == NULL && strstr(trouble, "--exclude PATTERN") != NULL);
 }
@@ -130,6 +144,6 @@ Test(applier, skips_a_command_that_fails_on_a_suspect)
 Test(applier, stops_at_a_suspect_above_a_limit)
 {
     admin_suspects_add_all(&stored.suspects);
-    refusal = "ERR value would be larger than the limit value_size_max";
+    limit = LIBTORC_VALUE_LIMIT;
     cr_assert_not_null(strstr(apply(WRONG), "cannot be applied"));
 }

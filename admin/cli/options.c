@@ -37,18 +37,14 @@ static const struct amount {
     [ADMIN_OPTION_COUNT_RATE] = {BASE_COUNT_PER_SECOND, 1, NULL, "a whole number", "/s, or none"},
 };
 
-static const char *bound_text(enum base_quantity quantity, uint64_t bound,
-                              char buffer[BASE_UNITS_SIZE])
+static struct admin_text bound_text(enum base_quantity quantity, uint64_t bound)
 {
     if (quantity == BASE_COUNT_PER_SECOND || bound == 0)
-        admin_store(buffer, BASE_UNITS_SIZE, "%" PRIu64, bound);
-    else if (quantity != BASE_MILLISECONDS)
-        base_spell_size(bound, buffer);
-    else if (bound % BASE_DAY_MS == 0)
-        admin_store(buffer, BASE_UNITS_SIZE, "%" PRIu64 "d", bound / BASE_DAY_MS);
-    else
-        base_spell_duration(bound, buffer);
-    return buffer;
+        return admin_text("%" PRIu64, bound);
+    if (quantity != BASE_MILLISECONDS)
+        return admin_size_word(bound);
+    return bound % BASE_DAY_MS == 0 ? admin_text("%" PRIu64 "d", bound / BASE_DAY_MS)
+                                    : admin_duration_word(bound);
 }
 
 static const char *range_flaw(const struct admin_option *option, uint64_t value)
@@ -79,14 +75,13 @@ int admin_option_read_amount(const struct admin_option *option, const char *word
         *(uint64_t *)option->target = value;
         return 0;
     }
-    char min[BASE_UNITS_SIZE], max[BASE_UNITS_SIZE];
     struct admin_text bare = {""};
     if (amount->bare_name != NULL)
         bare = admin_text("; a bare number counts %s", amount->bare_name);
     return admin_refuse("%s is '%s', which %s; it must be %s%s%s from %s to %s (units: %s%s)",
                         option->name, text, flaw, words, words[0] != '\0' ? ", or " : "",
-                        amount->noun, bound_text(form.quantity, option->min, min),
-                        bound_text(form.quantity, option->max, max), amount->units, bare.text);
+                        amount->noun, bound_text(form.quantity, option->min).text,
+                        bound_text(form.quantity, option->max).text, amount->units, bare.text);
 }
 
 /* Explains each kind of amount that the command takes. */
@@ -120,23 +115,14 @@ static void units_help_print(const struct admin_option *options, size_t option_c
 
 /* ---- Help ---- */
 
-/* Returns `text` with the commands as the user types them. The result is valid until the next
- * call. */
-static const char *as_typed(const char *text)
+/* Returns command lines as the user types them. */
+static struct admin_text as_typed(const char *lines)
 {
-    static char typed[4096];
-    size_t size = 0, replaced;
-    while (*text != '\0' && size < sizeof(typed) - 1) {
-        const char *begin = admin_command_begin(text, &replaced);
-        if (replaced == 0) {
-            typed[size++] = *text++;
-            continue;
-        }
-        size += (size_t)snprintf(typed + size, sizeof(typed) - size, "%s", begin);
-        size = size < sizeof(typed) ? size : sizeof(typed) - 1;
-        text += replaced;
+    struct admin_text typed = {""};
+    for (size_t replaced; *lines != '\0'; lines += replaced > 0 ? replaced : 1) {
+        const char *begin = admin_command_begin(lines, &replaced);
+        admin_text_add(&typed, "%s%.*s", begin, replaced == 0, lines);
     }
-    typed[size] = '\0';
     return typed;
 }
 
@@ -158,7 +144,7 @@ static bool ignores_yes(const struct admin_option *options, size_t option_count)
 static void help_print(const struct admin_usage *usage, const struct admin_option *options,
                        size_t option_count)
 {
-    printf("Usage: %s\n\n%s\nOptions:\n", as_typed(usage->synopsis), usage->description);
+    printf("Usage: %s\n\n%s\nOptions:\n", as_typed(usage->synopsis).text, usage->description);
     for (size_t i = 0; i < option_count; i++) {
         struct admin_text name =
             admin_text("%s%s %s", strcmp(options[i].name, "--yes") == 0 ? "-y, " : "",
@@ -175,7 +161,7 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
         printf("\nWith --json, a command that fails and has no result prints\n"
                "{\"error\": TEXT, \"exit_status\": NUMBER} on standard output.\n"
                "A command that Ctrl-C kills prints no JSON, and shells report the status 130.\n");
-    printf("\nExamples:\n%s", as_typed(usage->examples));
+    printf("\nExamples:\n%s", as_typed(usage->examples).text);
 }
 
 /* ---- The command line ---- */
@@ -267,7 +253,7 @@ static const struct admin_option *option_find(const struct admin_usage *usage,
         admin_refuse("there is no option %s; did you mean %s?", word, nearest.name);
     else
         admin_refuse("there is no option %s; usage: %s (--help says more)", word,
-                     as_typed(usage->synopsis));
+                     as_typed(usage->synopsis).text);
     return NULL;
 }
 
@@ -306,7 +292,8 @@ static int words_read(const struct admin_usage *usage, const struct admin_option
     if (positional_count < usage->positional_min || positional_count > usage->positional_max) {
         const char *problem =
             positional_count == 0 ? "an argument is missing" : "the number of arguments is wrong";
-        return admin_refuse("%s; usage: %s (--help says more)", problem, as_typed(usage->synopsis));
+        return admin_refuse("%s; usage: %s (--help says more)", problem,
+                            as_typed(usage->synopsis).text);
     }
     *ret_positional_count = positional_count;
     return -1;

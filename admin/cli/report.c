@@ -11,6 +11,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/clock.h"
 #include "lib/base/level_refusal.h"
+#include "lib/base/log.h"
 #include "lib/base/log_journal.h"
 #include "lib/base/minmax.h"
 #include "lib/base/slice.h"
@@ -70,6 +71,14 @@ struct admin_text admin_word(const char *word)
     TORC_ASSERT(out != NULL);
     admin_word_write(word, out);
     fclose(out);
+    return text;
+}
+
+struct admin_text admin_quoted(struct base_bytes bytes, size_t size_max)
+{
+    struct admin_text text;
+    base_log_quote(text.text, base_min(size_max, sizeof(text.text)), (const char *)bytes.data,
+                   bytes.size);
     return text;
 }
 

@@ -35,6 +35,9 @@ void admin_word_write(const char *word, FILE *out);
 /* Returns the same, for a word that is short, such as a path. */
 struct admin_text admin_word(const char *word);
 
+/* Returns bytes as the value of a field in a log line, cut to less than `size_max` bytes. */
+struct admin_text admin_quoted(struct base_bytes bytes, size_t size_max);
+
 /* Writes a command of torc-admin that has `size` bytes, with the cluster options of this run that it takes and lacks. */
 void admin_command_write(const char *command, size_t size, FILE *out);
 

@@ -107,3 +107,24 @@ void admin_table_print(struct admin_table *table, FILE *out)
         line_print(table, &layout, cells, cells_of(row, layout.count, cells), out);
     base_builder_fini(&table->lines);
 }
+
+struct admin_listing admin_listing(const char *headings)
+{
+    return (struct admin_listing){admin_table(headings), json_array()};
+}
+
+void admin_listing_free(struct admin_listing *listing)
+{
+    base_builder_fini(&listing->table.lines);
+    json_decref(listing->items);
+}
+
+int admin_listing_print(struct admin_listing *listing, bool is_json, const char *field)
+{
+    if (is_json)
+        admin_json_print(ADMIN_JSON(field, json_incref(listing->items)));
+    else
+        admin_table_print(&listing->table, stdout);
+    admin_listing_free(listing);
+    return 0;
+}

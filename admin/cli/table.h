@@ -15,6 +15,7 @@
 
 #include <stdio.h>
 
+#include "admin/cli/json.h"
 #include "lib/base/builder.h"
 
 struct admin_table {
@@ -33,5 +34,17 @@ void admin_table_add(struct admin_table *table, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Prints nothing if there is no row. Frees the table. */
 void admin_table_print(struct admin_table *table, FILE *out);
+
+/* What a command lists. It adds each item to both forms, and admin_listing_print shows the one that is asked for. */
+struct admin_listing {
+    struct admin_table table;
+    json_t *items;
+};
+
+struct admin_listing admin_listing(const char *headings);
+/* Prints the table, or with `is_json` an object whose `field` has the items. Frees the listing, and returns 0. */
+int admin_listing_print(struct admin_listing *listing, bool is_json, const char *field);
+/* For a command that prints one of the forms itself. */
+void admin_listing_free(struct admin_listing *listing);
 
 #endif /* TORC_ADMIN_CLI_TABLE_H */

@@ -80,6 +80,20 @@ struct admin_text admin_duration(uint64_t ms)
     return admin_text("%s", base_format_duration(ms, buffer));
 }
 
+struct admin_text admin_size_word(uint64_t bytes)
+{
+    struct admin_text text;
+    base_spell_size(bytes, text.text);
+    return text;
+}
+
+struct admin_text admin_duration_word(uint64_t ms)
+{
+    struct admin_text text;
+    base_spell_duration(ms, text.text);
+    return text;
+}
+
 struct admin_text admin_date(uint64_t unix_ms, const char *unknown)
 {
     struct admin_text date;

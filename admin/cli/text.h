@@ -42,6 +42,11 @@ void admin_append(char *field, size_t field_size, const char *format, ...)
 bool admin_fail_into(char *failure, size_t failure_size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #define ADMIN_FAIL_INTO(array, ...) admin_fail_into(array, ADMIN_ARRAY_SIZE(array), __VA_ARGS__)
+/* The same for a function that returns a code: `return ADMIN_FAIL_AS(TORC_IO, reader->failure, ...)`. */
+#define ADMIN_FAIL_AS(code, array, ...) (ADMIN_STORE(array, __VA_ARGS__), (code))
+/* Keeps the first failure, since later ones mostly follow from it. */
+#define ADMIN_FAIL_FIRST(array, ...)                                                               \
+    ((void)((array)[0] == '\0' && ADMIN_FAIL_INTO(array, __VA_ARGS__)))
 /* Stores a text with '?' for all but printable ASCII. An object store's bytes are fit for neither a terminal nor JSON. */
 void admin_store_printable(char *field, size_t field_size, const char *text);
 
@@ -65,6 +70,9 @@ enum { ADMIN_ESCAPED_SIZE_MAX = 128 };
  * for backslashes, double quotes and all bytes outside printable ASCII. */
 struct admin_text admin_escaped(struct base_bytes bytes);
 
+/* Returns a size or a time as an option takes it: "64MiB", "30s". */
+struct admin_text admin_size_word(uint64_t bytes);
+struct admin_text admin_duration_word(uint64_t ms);
 /* Returns 1234567 as "1,234,567". */
 struct admin_text admin_count(uint64_t count);
 /* Returns "1 key", or "1,234 keys" for the `noun` "key". */

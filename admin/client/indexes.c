@@ -92,11 +92,10 @@ const char *admin_prefix_parse(const char *text, struct wire_index *index)
 
 struct admin_text admin_index_text(const struct wire_index *index)
 {
-    char where[sizeof("database 65535")] = "all databases";
-    if (index->database != WIRE_INDEX_ALL_DATABASES)
-        ADMIN_STORE(where, "database %u", index->database);
+    const bool has_all = index->database == WIRE_INDEX_ALL_DATABASES;
     return admin_text("%s%s in %s", index->prefix_size > 0 ? "prefix " : "all keys",
-                      admin_prefix_spell(index).text, where);
+                      admin_prefix_spell(index).text,
+                      has_all ? "all databases" : admin_text("database %u", index->database).text);
 }
 
 json_t *admin_index_json(const struct wire_index *index)

@@ -9,7 +9,7 @@
 
 enum kind { NODE, HOST, ZONE, KIND_COUNT };
 static const char *const prefixes[KIND_COUNT] = {"node:", "host:", "zone:"};
-enum { PREFIX_SIZE = 5, LIST_SIZE = 1024 };
+enum { PREFIX_SIZE = 5 };
 
 struct name {
     const char *text; /* It does not end with a NUL. */
@@ -210,7 +210,7 @@ bool admin_names_former_node(const struct cluster_map *map, const char *name)
 const struct cluster_map_node *admin_names_one(const struct cluster_map *map, const char *name)
 {
     bool named[CLUSTER_MAP_NODES_MAX] = {false};
-    char list[LIST_SIZE] = "";
+    struct admin_text list = {""};
     const struct cluster_map_node *node = NULL;
     uint32_t count = 0;
     /* A number is a node, even if a host has that name too. */
@@ -220,13 +220,13 @@ const struct cluster_map_node *admin_names_one(const struct cluster_map *map, co
         if (!named[at])
             continue;
         node = &map->nodes[at];
-        ADMIN_APPEND(list, "%s%u (%s)", count++ == 0 ? "" : ", ", node->id,
-                     cluster_node_has_address(node) ? without_scheme(node->address) : "leaving");
+        admin_text_add(&list, "%s%u (%s)", count++ == 0 ? "" : ", ", node->id,
+                       cluster_node_has_address(node) ? without_scheme(node->address) : "leaving");
     }
     if (count == 1)
         return node;
     admin_refuse("the host %s has %u nodes, and this command takes one; give the number or the "
                  "address of one of these: %s",
-                 name, count, list);
+                 name, count, list.text);
     return NULL;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/slice.h"
 #include "lib/base/version.h"
 #include "paxos/consensus.h"
@@ -291,11 +292,10 @@ static uint32_t level_of(uint32_t said)
 static const char *version_of(struct admin_report_memory *memory,
                               const Torc__Wire__StatusReply *from)
 {
-    char version[sizeof("0.4294967295.0")];
     if (from->version[0] != '\0' && strcmp(from->version, "0.1.0") != 0)
         return from->version;
-    (void)snprintf(version, sizeof(version), "0.%u.0", level_of(from->level_max));
-    return keep(memory, version, strlen(version) + 1);
+    const struct admin_text version = admin_text("0.%u.0", level_of(from->level_max));
+    return keep(memory, version.text, strlen(version.text) + 1);
 }
 
 struct admin_node_report *admin_report_decode(const struct base_allocator *allocator,

@@ -9,6 +9,7 @@
 #include "admin/client/call.h"
 #include "admin/client/level.h"
 #include "admin/client/map.h"
+#include "admin/client/members.h"
 #include "admin/client/name_wait.h"
 
 enum { STALL_MS = 10000, STALL_PAUSE_MS = 50 };
@@ -217,6 +218,33 @@ const struct admin_replica_report *admin_view_report_of(const struct admin_view 
             return &report->replicas[i];
     }
     return &admin_unreported;
+}
+
+const char *admin_view_replica_state(const struct admin_view *view,
+                                     const struct cluster_map_replica *replica)
+{
+    const struct admin_replica_report *status = admin_view_report_of(view, replica);
+    if (admin_view_node(view, replica->node) == NULL)
+        return "silent";
+    if (status->lost)
+        return "lost";
+    if (status->role == 0)
+        return "starting";
+    if (status->rebuild != NULL)
+        return status->rebuild->from_node == 0 ? "queued" : "copying";
+    return "up";
+}
+
+const char *admin_view_replica_note(const struct admin_view *view,
+                                    const struct cluster_map_group *group,
+                                    const struct cluster_map_replica *replica)
+{
+    const struct admin_replica_report *report = admin_view_report_of(view, replica);
+    const char *note = report->trouble[0] != '\0' ? report->trouble : report->change_obstacle;
+    /* The map has no swaps, and a swap begins only in a group that the map has changed. */
+    if (note[0] == '\0' && cluster_repair_is_under_way(&view->map, group))
+        return admin_members_swap_note(&view->status, group->id, replica->id);
+    return note;
 }
 
 bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node)

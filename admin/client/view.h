@@ -45,6 +45,9 @@ struct admin_view_command {
     int (*run)(struct admin_view *view, char **arguments, bool json); /* Returns the exit status. */
     const char *json_help; /* NULL: the usual help of --json. */
 };
+/* The exit statuses of a command that only lists what the view has. */
+#define ADMIN_LIST_EXIT_HELP                                                                       \
+    "Exit status: 0, it was listed; 1, no node answers; 2, the command line is wrong.\n\n"
 /* Runs a command whose only options are --nodes, --dir and --json. */
 int admin_view_main(const struct admin_usage *usage, const struct admin_view_command *command,
                     int argc, char **argv);
@@ -57,6 +60,13 @@ const struct admin_node_report *admin_view_node(const struct admin_view *view, u
 /* Returns admin_unreported if `replica` is NULL, or its node is not up or reports no such replica. */
 const struct admin_replica_report *admin_view_report_of(const struct admin_view *view,
                                                         const struct cluster_map_replica *replica);
+/* Returns "up", "starting", "queued" (for a copy), "copying", "lost" or "silent". */
+const char *admin_view_replica_state(const struct admin_view *view,
+                                     const struct cluster_map_replica *replica);
+/* Says what is wrong with the replica, or what a change of its group waits for, or returns "". */
+const char *admin_view_replica_note(const struct admin_view *view,
+                                    const struct cluster_map_group *group,
+                                    const struct cluster_map_replica *replica);
 /* Whether the node runs but takes part in nothing, as one with a damaged state does. */
 bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node);
 /* As admin_status_shard, but with the view's map. Plans need that map to have the leader's replica, so any other leader

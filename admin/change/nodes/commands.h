@@ -6,6 +6,7 @@
 
 /* list.c */
 int admin_node_list_main(int argc, char **argv);
+/* replica_list.c */
 int admin_replica_list_main(int argc, char **argv);
 /* address.c */
 int admin_node_address_main(int argc, char **argv);

@@ -71,10 +71,8 @@ static void explanation_print(const struct explanation *explanation,
                               FILE *out)
 {
     static struct admin_reasons reasons;
-    char key[512];
-    base_log_quote(key, sizeof(key), (const char *)explanation->key.data, explanation->key.size);
-    fprintf(out, "key     %s\nvnode   %u\nowner   shard %u", key, explanation->move->vnode,
-            explanation->owner);
+    fprintf(out, "key     %s\nvnode   %u\nowner   shard %u",
+            admin_quoted(explanation->key, 512).text, explanation->move->vnode, explanation->owner);
     const struct admin_shard owner = admin_status_shard(status, explanation->owner);
     if (owner.leader_address == NULL)
         fprintf(out, ", which has no leader\n");

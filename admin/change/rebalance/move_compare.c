@@ -71,11 +71,9 @@ struct comparison { /* The two copies of one vnode. */
 
 static void difference_add(struct comparison *comparison, struct base_bytes key, const char *flaw)
 {
-    char text[512];
     if (comparison->differing++ >= LISTED_MAX)
         return;
-    base_log_quote(text, sizeof(text), (const char *)key.data, key.size);
-    ADMIN_JSON_APPEND(comparison->differences, "key", text, "problem", flaw);
+    ADMIN_JSON_APPEND(comparison->differences, "key", admin_quoted(key, 512).text, "problem", flaw);
 }
 
 /* Both shards tell their rows in the same order, so one walk over both finds all differences. */

@@ -92,10 +92,9 @@ static int read_wish(struct command *command)
 static void print_next(const struct command *command, const struct admin_recover_plan *plan)
 {
     static char lost[ADMIN_RECOVER_LIST_SIZE], empty[ADMIN_RECOVER_LIST_SIZE];
-    char duration[BASE_UNITS_SIZE];
     struct admin_text silence = {""};
     if (command->silence_ms != SILENCE_MS)
-        silence = admin_text(" --silence %s", base_spell_duration(command->silence_ms, duration));
+        silence = admin_text(" --silence %s", admin_duration_word(command->silence_ms).text);
     admin_print(stdout,
                 "\nNothing has been changed. To carry this plan out, run\n"
                 "  `torc-admin recover --lost %s%s%s%s --apply %08x`\n",

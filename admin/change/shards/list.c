@@ -25,9 +25,10 @@ static struct admin_size size_of(const struct admin_status *status,
     return (struct admin_size){.known = true, .keys = sum.keys, .bytes = sum.bytes};
 }
 
-static void shard_row(const struct admin_status *status, const struct admin_ring_usage *used,
-                      const struct cluster_map_group *group, struct admin_table *table)
+static void shard_add(const struct admin_status *status, const struct admin_ring_usage *used,
+                      const struct cluster_map_group *group, struct admin_listing *listing)
 {
+    struct admin_table *table = &listing->table;
     struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(status->map, group->id);
     struct admin_size size = size_of(status, used, group->id);
     uint32_t leader = admin_status_shard(status, group->id).leader_node;
@@ -41,47 +42,17 @@ static void shard_row(const struct admin_status *status, const struct admin_ring
     const struct admin_text lack = admin_shard_lack(status, group->id);
     if (lack.text[0] != '\0')
         admin_table_add(table, "  (%s)", lack.text);
-}
-
-static json_t *shard_json(const struct admin_status *status, const struct admin_ring_usage *used,
-                          const struct cluster_map_group *group)
-{
-    struct admin_shard_vnodes vnodes = admin_shard_vnodes_of(status->map, group->id);
-    struct admin_size size = size_of(status, used, group->id);
-    uint32_t leader = admin_status_shard(status, group->id).leader_node;
     json_t *replicas = json_array();
     for (size_t i = 0; i < group->replica_count; i++)
         ADMIN_JSON_APPEND(replicas, "replica", group->replicas[i].id, "node",
                           group->replicas[i].node);
 
-    return ADMIN_JSON("shard", group->id, "vnodes", vnodes.owned, "vnodes_wanted", vnodes.wanted,
-                      "keys", admin_json_number(size.known, size.keys), "bytes",
+    ADMIN_JSON_APPEND(listing->items, "shard", group->id, "vnodes", vnodes.owned, "vnodes_wanted",
+                      vnodes.wanted, "keys", admin_json_number(size.known, size.keys), "bytes",
                       admin_json_number(size.known, size.bytes), "leader",
                       admin_json_number(leader != 0, leader), "replicas", replicas, "problem",
-                      admin_json_label(admin_shard_lack(status, group->id).text), "consensus",
+                      admin_json_label(lack.text), "consensus",
                       admin_consensus_name(group->consensus));
-}
-
-static void list_print(const struct admin_status *status, const struct admin_ring_usage *used)
-{
-    struct admin_table table = admin_table(
-        ">shard\t>vnodes\t>wanted\t>about: keys\t>data\t>leader\tconsensus\treplicas on nodes");
-    for (size_t i = 0; i < status->map->group_count; i++) {
-        if (status->map->groups[i].id != 0)
-            shard_row(status, used, &status->map->groups[i], &table);
-    }
-    admin_table_print(&table, stdout);
-}
-
-static void list_print_json(const struct admin_status *status, const struct admin_ring_usage *used)
-{
-    json_t *shards = json_array();
-    for (size_t i = 0; i < status->map->group_count; i++) {
-        if (status->map->groups[i].id != 0)
-            json_array_append_new(shards, shard_json(status, used, &status->map->groups[i]));
-    }
-    json_t *json = ADMIN_JSON("map_version", status->map->version, "shards", shards);
-    admin_json_write(json, JSON_INDENT(2), stdout);
 }
 
 static int list(struct admin_view *view, char **, bool json)
@@ -89,10 +60,19 @@ static int list(struct admin_view *view, char **, bool json)
     const struct admin_status *status = &view->status;
     struct admin_ring_usage used;
     admin_usage_ask(status, &used);
+    struct admin_listing listing = admin_listing(
+        ">shard\t>vnodes\t>wanted\t>about: keys\t>data\t>leader\tconsensus\treplicas on nodes");
+    for (size_t i = 0; i < status->map->group_count; i++) {
+        if (status->map->groups[i].id != 0)
+            shard_add(status, &used, &status->map->groups[i], &listing);
+    }
     if (json)
-        list_print_json(status, &used);
+        admin_json_write(
+            ADMIN_JSON("map_version", status->map->version, "shards", json_incref(listing.items)),
+            JSON_INDENT(2), stdout);
     else
-        list_print(status, &used);
+        admin_table_print(&listing.table, stdout);
+    admin_listing_free(&listing);
     admin_usage_free(&used);
     return admin_status_leaderless(status) != NULL;
 }

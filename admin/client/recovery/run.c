@@ -24,15 +24,8 @@ static bool has_ended(const struct admin_recover_run *run)
     return run->step >= ADMIN_RECOVER_DONE;
 }
 
-__attribute__((format(printf, 2, 3))) static void fail(struct admin_recover_run *run,
-                                                       const char *format, ...)
-{
-    ADMIN_FORMAT(run->text, format);
-    run->step = ADMIN_RECOVER_FAILED;
-}
-
 /* Ends the run with the plan's refusal. After the fence it is too late to say that nothing was changed. */
-static void refuse(struct admin_recover_run *run)
+static void take_refusal(struct admin_recover_run *run)
 {
     memcpy(run->text, run->plan.text, sizeof(run->text));
     run->step = run->step == ADMIN_RECOVER_LOOK ? ADMIN_RECOVER_REFUSED : ADMIN_RECOVER_FAILED;
@@ -103,7 +96,7 @@ static void begin_look(struct admin_recover_run *run)
                                   "--lost names all nodes, but a recovery needs one that survives. "
                                   "If all are lost, restore a backup into a new cluster");
     if (run->plan.refusal != ADMIN_RECOVER_NO_REFUSAL)
-        refuse(run);
+        take_refusal(run);
 }
 
 /* ---- Judging complete rounds ---- */
@@ -117,14 +110,14 @@ static void make_plan(struct admin_recover_run *run)
     else if (admin_recover_plan_make(&run->survey, &run->config.wish, &run->plan))
         begin(run, ADMIN_RECOVER_PLANNED, ADMIN_RECOVER_ASKS_STEP);
     else
-        refuse(run);
+        take_refusal(run);
 }
 
 static void begin_force(struct admin_recover_run *run)
 {
     const struct admin_recover_plan *plan = &run->plan;
     if (!admin_recover_plan_choose(&run->survey, &run->config.wish, &run->plan)) {
-        refuse(run);
+        take_refusal(run);
         return;
     }
     begin(run, ADMIN_RECOVER_FORCE, ADMIN_RECOVER_ASKS_STEP);
@@ -216,7 +209,8 @@ static void judge_change(struct admin_recover_run *run, uint64_t now_ms)
     const struct cluster_map *map = &run->survey.map;
     bool opens = run->step == ADMIN_RECOVER_OPEN;
     if (map->recovery.begun > run->plan.number) {
-        fail(run, "a later run of `torc-admin recover` has taken over");
+        run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, run->text,
+                                  "a later run of `torc-admin recover` has taken over");
     } else if ((opens ? map->recovery.ended : map->recovery.begun) < run->plan.number) {
         if (run->topic == ADMIN_RECOVER_ASKS_MAP)
             run->paused_until_ms = now_ms + LOOK_AGAIN_MS;
@@ -236,7 +230,8 @@ static void begin_settle(struct admin_recover_run *run)
     if (admin_recover_verdict_make(&run->survey.map, reports, &run->verdict))
         ask_leaders(run, ADMIN_RECOVER_SETTLE, 1, run->survey.map.group_count);
     else
-        fail(run, "all shards have closed their logs, so none can take a vnode");
+        run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, run->text,
+                                  "all shards have closed their logs, so none can take a vnode");
 }
 
 static void judge_round(struct admin_recover_run *run, uint64_t now_ms)
@@ -339,9 +334,10 @@ static struct admin_recover_question *take_outcome(struct admin_recover_run *run
             "node %u cannot take part: %s. Repair it (docs/run/repair.md), or "
             "switch it off and add it to --lost",
             outcome.node, text);
-        refuse(run);
+        take_refusal(run);
     } else {
-        fail(run, "node %u has refused a step: %s", outcome.node, text);
+        run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, run->text, "node %u has refused a step: %s",
+                                  outcome.node, text);
     }
     return NULL;
 }
@@ -366,8 +362,10 @@ static void take_reply(struct admin_recover_run *run, const struct wire_envelope
          is_report = run->step == ADMIN_RECOVER_DRAIN;
     if ((is_look && !admin_recover_look_is_valid(reply->look)) ||
         (is_report && !admin_recover_report_is_valid(reply->report, run->survey.map.vnode_bits))) {
-        fail(run, "the answer of node %u cannot be read; use the torc-admin of the nodes' version",
-             envelope->node);
+        run->step = ADMIN_FAIL_AS(
+            ADMIN_RECOVER_FAILED, run->text,
+            "the answer of node %u cannot be read; use the torc-admin of the nodes' version",
+            envelope->node);
     } else if (is_report) {
         keep(&run->reports[question - run->round.questions], envelope);
     } else if (is_look) {
@@ -376,7 +374,9 @@ static void take_reply(struct admin_recover_run *run, const struct wire_envelope
         run->survey.looks[at] = run->looks[at]->look;
         if (run->step != ADMIN_RECOVER_LOOK && run->step != ADMIN_RECOVER_SPREAD &&
             reply->look->number != run->plan.number)
-            fail(run, "node %u obeys another run of `torc-admin recover`", envelope->node);
+            run->step =
+                ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, run->text,
+                              "node %u obeys another run of `torc-admin recover`", envelope->node);
     }
 }
 
@@ -396,8 +396,10 @@ static void take_map(struct admin_recover_run *run, const struct wire_envelope *
     if (reply->map == NULL || (run->map != NULL && reply->map->version <= run->survey.map.version))
         return;
     if (cluster_map_read(reply->map, &run->survey.map) != TORC_OK) {
-        fail(run, "the map of node %u cannot be read; use the torc-admin of the nodes' version",
-             envelope->node);
+        run->step = ADMIN_FAIL_AS(
+            ADMIN_RECOVER_FAILED, run->text,
+            "the map of node %u cannot be read; use the torc-admin of the nodes' version",
+            envelope->node);
         return;
     }
     free_copy(run->map);

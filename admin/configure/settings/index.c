@@ -64,15 +64,20 @@ static int map_change(struct command *command, bool removes)
     return 0;
 }
 
-static int finish(struct command *command, int code)
+static int json_print(const struct admin_status *status)
 {
     struct admin_indexes indexes;
-    if (code == 0 && admin_is_json) {
-        json_t *json = json_object();
-        admin_indexes_of(&command->view.status, &indexes);
-        admin_indexes_json_add(json, &indexes);
-        admin_json_print(json);
-    }
+    json_t *json = json_object();
+    admin_indexes_of(status, &indexes);
+    admin_indexes_json_add(json, &indexes);
+    admin_json_print(json);
+    return 0;
+}
+
+static int finish(struct command *command, int code)
+{
+    if (code == 0 && admin_is_json)
+        json_print(&command->view.status);
     admin_view_close(&command->view);
     return code;
 }
@@ -230,10 +235,12 @@ int admin_index_remove_main(int argc, char **argv)
 
 /* ---- index list ---- */
 
-static void list_print(const struct admin_status *status)
+static int list(struct admin_view *view, char **, bool json)
 {
     struct admin_indexes indexes;
-    admin_indexes_of(status, &indexes);
+    if (json)
+        return json_print(&view->status);
+    admin_indexes_of(&view->status, &indexes);
     if (indexes.definitions.count == 0)
         admin_print(stdout, "The cluster has no index. `torc-admin index add PREFIX` adds one.\n");
     for (uint32_t i = 0; i < indexes.definitions.count; i++) {
@@ -246,26 +253,17 @@ static void list_print(const struct admin_status *status)
     if (indexes.definitions.count > 0 || indexes.is_removing)
         printf("Rows of indexes: %s.%s\n", admin_count(indexes.rows).text,
                indexes.is_removing ? " The shards are deleting those of a removed index." : "");
+    return 0;
 }
 
 int admin_index_list_main(int argc, char **argv)
 {
-    struct command *command = &the_command;
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(command->where),
-        ADMIN_FLAG_OPTION("--json", "for programs", &admin_is_json),
-    };
     static const struct admin_usage usage = {
         "torc-admin index list [OPTIONS]",
         "Shows the indexes of names, and how far the shards have filled each. A shard that does "
         "not\n"
         "answer counts as not filled.\n" STATUS_HELP("the indexes are shown"),
         "  torc-admin index list\n", 0, 0};
-    int code = admin_options_read(&usage, ADMIN_OPTIONS(options), argc, argv, NULL);
-    if (code >= 0)
-        return code;
-    code = admin_view_open(&command->view, &command->where);
-    if (code == 0 && !admin_is_json)
-        list_print(&command->view.status);
-    return finish(command, code);
+    return admin_view_main(&usage, &(struct admin_view_command){admin_view_open, .run = list}, argc,
+                           argv);
 }

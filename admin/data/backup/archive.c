@@ -342,9 +342,8 @@ bool admin_archive_delete(const char *dir)
 
 static bool has_manifest_object(const char *location)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     struct base_builder bytes = base_builder_empty(base_allocator_system());
-    struct admin_objects *objects = admin_objects_open(location, false, failure);
+    struct admin_objects *objects = admin_objects_try(location);
     bool exists = objects != NULL &&
                   admin_objects_get(objects, MANIFEST, &bytes) == ADMIN_OBJECTS_OK &&
                   bytes.size > 0;

@@ -279,12 +279,11 @@ static int take(struct backup *backup, const struct admin_target_options *where)
 static int preview(struct backup *backup, const struct admin_target_options *where)
 {
     FILE *out = admin_out();
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     const struct cluster_map *map = &backup->view.map;
     if (!check_places(backup))
         return 2;
-    if (!admin_objects_could_write(backup->dir, failure))
-        return admin_refuse("%s", failure);
+    if (!admin_objects_could_write(backup->dir))
+        return admin_refuse("%s cannot be written: %s", backup->dir, strerror(errno));
     if (backup->keep == 0 && admin_archive_is_occupied(backup->dir))
         return admin_refuse("%s is not empty; give each backup a new directory", backup->dir);
     int code = admin_view_open(&backup->view, where);

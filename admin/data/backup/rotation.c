@@ -344,9 +344,8 @@ static bool point_take(void *context, const char *name, uint64_t size)
 /* A history is easily taken for a backup. */
 static void history_explain(const char *dir)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     const struct admin_objects_query query = {.prefix = ADMIN_HISTORY_POINTS};
-    struct admin_objects *objects = admin_objects_open(dir, false /* may_create */, failure);
+    struct admin_objects *objects = admin_objects_try(dir);
     bool has_point = false;
     if (objects != NULL &&
         admin_objects_list(objects, query, point_take, &has_point) == ADMIN_OBJECTS_OK && has_point)

@@ -80,13 +80,11 @@ static bool difference_add(struct comparison *comparison, const char *name, cons
 static void limit_compare(struct comparison *comparison, const char *name, const char *option,
                           uint32_t source, uint32_t here)
 {
-    char source_text[BASE_UNITS_SIZE], here_text[BASE_UNITS_SIZE];
-    base_spell_size(source, source_text);
-    base_spell_size(here, here_text);
-    if (!difference_add(comparison, name, "cluster", source_text, here_text))
+    if (!difference_add(comparison, name, "cluster", admin_size_word(source).text,
+                        admin_size_word(here).text))
         return;
     argument_add(comparison, "limits", option);
-    argument_add(comparison, "limits", source_text);
+    argument_add(comparison, "limits", admin_size_word(source).text);
 }
 
 static void limits_compare(struct comparison *comparison, const struct admin_saved_settings *saved,

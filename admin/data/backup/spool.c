@@ -15,11 +15,7 @@ struct entry {
     uint64_t offset, size, hash;
 };
 
-static bool fail(const struct admin_spool *spool, const char *reason)
-{
-    return admin_fail_false("the pages of collections cannot be kept in %s: %s", spool->dir,
-                            reason);
-}
+#define NOT_KEPT "the pages of collections cannot be kept in %s: %s"
 
 /* Not all file systems have O_TMPFILE. There the file has a name for a moment. Others may write to the
  * directory, so a file that has the name already is never opened. */
@@ -56,7 +52,7 @@ bool admin_spool_add(struct admin_spool *spool, struct admin_page_name name, str
         spool->index = admin_spool_file_make(spool->dir);
     if (spool->index == NULL || fwrite(page.data, 1, page.size, spool->pages) != page.size ||
         fwrite(&entry, sizeof(entry), 1, spool->index) != 1)
-        return fail(spool, strerror(errno));
+        return admin_fail_false(NOT_KEPT, spool->dir, strerror(errno));
     spool->count++;
     spool->size += page.size;
     return true;
@@ -65,7 +61,8 @@ bool admin_spool_add(struct admin_spool *spool, struct admin_page_name name, str
 static bool file_read(const struct admin_spool *spool, FILE *file, uint64_t offset, void *to,
                       size_t size)
 {
-    return admin_spool_file_read(file, offset, to, size) || fail(spool, strerror(errno));
+    return admin_spool_file_read(file, offset, to, size) ||
+           admin_fail_false(NOT_KEPT, spool->dir, strerror(errno));
 }
 
 static int names_compare(struct admin_page_name a, struct admin_page_name b)
@@ -111,10 +108,11 @@ enum torc_status admin_spool_get(struct admin_spool *spool, struct admin_page_na
     enum torc_status status = entry_find(spool, name, &entry);
     if (status != TORC_OK)
         return status;
-    bool good = (entry.size <= spool->size || fail(spool, changed)) &&
+    bool good = (entry.size <= spool->size || admin_fail_false(NOT_KEPT, spool->dir, changed)) &&
                 file_read(spool, spool->pages, entry.offset,
                           base_builder_resize(page, (size_t)entry.size), (size_t)entry.size) &&
-                (base_hash(base_builder_bytes(page)) == entry.hash || fail(spool, changed));
+                (base_hash(base_builder_bytes(page)) == entry.hash ||
+                 admin_fail_false(NOT_KEPT, spool->dir, changed));
     return good ? TORC_OK : TORC_IO;
 }
 

@@ -55,8 +55,8 @@ static bool is_missing(const struct admin_objects *objects)
            access(admin_path(objects->location, "").text, F_OK) == 0;
 }
 
-static enum admin_objects_status fail(struct admin_objects *objects, const char *name,
-                                      const char *verb)
+static enum admin_objects_status cannot_be(struct admin_objects *objects, const char *name,
+                                           const char *verb)
 {
     return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, name, "cannot be %s: %s", verb,
                               strerror(errno));
@@ -174,11 +174,11 @@ static enum admin_objects_status put(struct admin_objects *objects, const char *
     directory->is_swept = true;
     int fd = open_draft(objects, draft);
     if (fd < 0)
-        return fail(objects, name, "written");
+        return cannot_be(objects, name, "written");
     give_to_owner(objects, fd, "");
     path_of(objects, name, path);
     if (!write_synced(fd, bytes) || !publish(objects, draft, path, must_be_new))
-        status = !must_be_new || errno != EEXIST ? fail(objects, name, "written")
+        status = !must_be_new || errno != EEXIST ? cannot_be(objects, name, "written")
                  : is_same_file(fd, path)        ? ADMIN_OBJECTS_OK
                                                  : ADMIN_OBJECTS_EXISTS;
     if (must_be_new || status != ADMIN_OBJECTS_OK)
@@ -197,7 +197,7 @@ static enum admin_objects_status remove_object(struct admin_objects *objects, co
 {
     char path[PATH_MAX];
     if (unlink(path_of(objects, name, path)) != 0 && errno != EISDIR && !is_missing(objects))
-        return fail(objects, name, "deleted");
+        return cannot_be(objects, name, "deleted");
     go_up(objects, path);
     if (!base_directory_sync(path) && !is_missing(objects))
         return admin_objects_fail(objects, ADMIN_OBJECTS_UNKNOWN, name,
@@ -214,7 +214,7 @@ static enum admin_objects_status read_file(struct admin_objects *objects, const 
 {
     struct stat facts;
     if (fstat(fd, &facts) != 0)
-        return fail(objects, name, "read");
+        return cannot_be(objects, name, "read");
     if (!S_ISREG(facts.st_mode))
         return ADMIN_OBJECTS_NOT_FOUND;
     if (facts.st_size > ADMIN_OBJECT_SIZE_MAX)
@@ -223,7 +223,7 @@ static enum admin_objects_status read_file(struct admin_objects *objects, const 
     size_t size = (size_t)facts.st_size < size_max ? (size_t)facts.st_size : size_max;
     base_builder_reserve(bytes, size);
     return base_read_all(fd, bytes->data, size, &bytes->size) ? ADMIN_OBJECTS_OK
-                                                              : fail(objects, name, "read");
+                                                              : cannot_be(objects, name, "read");
 }
 
 static enum admin_objects_status get_front(struct admin_objects *objects, const char *name,
@@ -232,7 +232,7 @@ static enum admin_objects_status get_front(struct admin_objects *objects, const 
     char path[PATH_MAX];
     int fd = open(path_of(objects, name, path), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
-        return is_missing(objects) ? ADMIN_OBJECTS_NOT_FOUND : fail(objects, name, "read");
+        return is_missing(objects) ? ADMIN_OBJECTS_NOT_FOUND : cannot_be(objects, name, "read");
     enum admin_objects_status status = read_file(objects, name, fd, size, bytes);
     close(fd);
     return status;
@@ -268,7 +268,7 @@ static int compare_names(const void *a, const void *b)
 
 static void walk_fail(struct walk *walk, const char *name)
 {
-    fail(walk->objects, name, "listed");
+    cannot_be(walk->objects, name, "listed");
     walk->is_over = walk->has_failed = true;
 }
 

@@ -120,12 +120,11 @@ enum admin_objects_status admin_objects_list(struct admin_objects *objects,
                                              struct admin_objects_query query,
                                              admin_object_taker take, void *context)
 {
-    char shortest[ADMIN_OBJECT_NAME_SIZE + 1];
     struct counting counting = {take, context, query.count_max};
     query.prefix = query.prefix != NULL ? query.prefix : "";
     query.after = query.after != NULL ? query.after : "";
-    ADMIN_STORE(shortest, "%sx", query.prefix);
-    if (!admin_object_name_is_valid(shortest) || strlen(query.after) >= ADMIN_OBJECT_NAME_SIZE)
+    if (!admin_object_name_is_valid(admin_text("%sx", query.prefix).text) ||
+        strlen(query.after) >= ADMIN_OBJECT_NAME_SIZE)
         return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, query.prefix,
                                   "cannot be listed: the prefix or the start is no valid name");
     return objects->calls->list(objects, &query, take_counted, &counting);

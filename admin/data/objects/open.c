@@ -22,12 +22,15 @@ struct admin_objects *admin_objects_open(const char *location, bool may_create,
     return admin_objects_s3(location, ADMIN_S3_TIMES, failure);
 }
 
-bool admin_objects_could_write(const char *location, char failure[ADMIN_OBJECTS_FAILURE_SIZE])
+struct admin_objects *admin_objects_try(const char *location)
+{
+    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    return admin_objects_open(location, false /* may_create */, failure);
+}
+
+bool admin_objects_could_write(const char *location)
 {
     struct admin_text path = admin_text("%s/", location); /* With the slash, a plain file fails. */
-    if (admin_objects_is_remote(location) || access(path.text, W_OK | X_OK) == 0 ||
-        (errno == ENOENT && access(dirname(path.text), W_OK | X_OK) == 0))
-        return true;
-    return admin_fail_into(failure, ADMIN_OBJECTS_FAILURE_SIZE, "%.512s cannot be written: %s",
-                           location, strerror(errno));
+    return admin_objects_is_remote(location) || access(path.text, W_OK | X_OK) == 0 ||
+           (errno == ENOENT && access(dirname(path.text), W_OK | X_OK) == 0);
 }

@@ -13,7 +13,10 @@ bool admin_objects_is_remote(const char *location);
 struct admin_objects *admin_objects_open(const char *location, bool may_create,
                                          char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
 
-/* For a dry run: whether the directory takes files, or could be made. A URL always passes. False: `failure` says why. */
-bool admin_objects_could_write(const char *location, char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
+/* The same for a store that may be missing: it makes none, and does not tell why it fails. */
+struct admin_objects *admin_objects_try(const char *location);
+
+/* For a dry run: whether the directory takes files, or could be made. A URL always passes. False: `errno` says why. */
+bool admin_objects_could_write(const char *location);
 
 #endif /* TORC_ADMIN_DATA_OBJECTS_OPEN_H */

@@ -31,7 +31,7 @@ struct reader {
     bool is_bad; /* A stopped parser may still call a handler. */
 };
 
-static void refuse(struct reader *reader)
+static void parsing_stop(struct reader *reader)
 {
     reader->is_bad = true;
     XML_StopParser(reader->parser, XML_FALSE);
@@ -45,7 +45,7 @@ static void on_start(void *context, const char *name, const char **attributes)
     size_t size = strlen(reader->path), room = sizeof(reader->path) - size;
     if ((size_t)snprintf(reader->path + size, room, "/%s", colon != NULL ? colon + 1 : name) >=
         room)
-        refuse(reader);
+        parsing_stop(reader);
     reader->text_size = 0;
 }
 
@@ -53,7 +53,7 @@ static void on_text(void *context, const char *text, int size)
 {
     struct reader *reader = context;
     if ((size_t)size >= sizeof(reader->text) - reader->text_size) {
-        refuse(reader);
+        parsing_stop(reader);
         return;
     }
     memcpy(reader->text + reader->text_size, text, (size_t)size);
@@ -68,7 +68,7 @@ static void on_end(void *context, const char *name)
         return;
     reader->text[reader->text_size] = '\0';
     if (!reader->take(reader->context, reader->path, reader->text))
-        refuse(reader);
+        parsing_stop(reader);
     *strrchr(reader->path, '/') = '\0';
     reader->text_size = 0;
 }
@@ -77,7 +77,7 @@ static void on_doctype(void *context, const char *name, const char *system, cons
                        int has_subset)
 {
     (void)name, (void)system, (void)public, (void)has_subset;
-    refuse(context);
+    parsing_stop(context);
 }
 
 static bool elements_read(struct base_bytes xml, element_taker take, void *context)

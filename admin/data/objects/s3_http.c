@@ -129,9 +129,7 @@ static struct curl_slist *headers_of(const struct admin_s3_request *request, con
 static void set_options(CURL *easy, const struct admin_s3_profile *profile,
                         struct transfer *transfer)
 {
-    char scope[ADMIN_S3_REGION_SIZE + 16];
     const struct admin_s3_request *request = transfer->request;
-    ADMIN_STORE(scope, "aws:amz:%s:s3", profile->region);
     curl_easy_setopt(easy, CURLOPT_URL, request->url);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
@@ -140,7 +138,8 @@ static void set_options(CURL *easy, const struct admin_s3_profile *profile,
         curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.size);
         curl_easy_setopt(easy, CURLOPT_POSTFIELDS, request->body.data);
     } else {
-        curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, scope);
+        curl_easy_setopt(easy, CURLOPT_AWS_SIGV4,
+                         admin_text("aws:amz:%s:s3", profile->region).text);
         curl_easy_setopt(easy, CURLOPT_USERNAME, profile->credentials.key_id);
         curl_easy_setopt(easy, CURLOPT_PASSWORD, profile->credentials.secret);
     }
@@ -156,11 +155,8 @@ static void set_options(CURL *easy, const struct admin_s3_profile *profile,
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer);
     curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, transfer);
-    if (request->front_size > 0) {
-        char range[32];
-        ADMIN_STORE(range, "0-%zu", request->front_size - 1);
-        curl_easy_setopt(easy, CURLOPT_RANGE, range);
-    }
+    if (request->front_size > 0)
+        curl_easy_setopt(easy, CURLOPT_RANGE, admin_text("0-%zu", request->front_size - 1).text);
     if (request->method == ADMIN_S3_DELETE)
         curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, "DELETE");
     if (request->method != ADMIN_S3_PUT)

@@ -31,15 +31,9 @@ struct sources {
     const char *profile;
     struct file credentials, config;
     json_t *keys, *settings; /* The profile in the file that has its keys, and in both files. */
-    char *failure;           /* The first one stays, so the steps need not check each other. */
+    char failure
+        [ADMIN_OBJECTS_FAILURE_SIZE]; /* The first one stays, so the steps need not check each other. */
 };
-
-__attribute__((format(printf, 2, 3))) static void fail(struct sources *sources, const char *format,
-                                                       ...)
-{
-    if (sources->failure[0] == '\0')
-        ADMIN_FORMAT_SIZED(sources->failure, ADMIN_OBJECTS_FAILURE_SIZE, format);
-}
 
 /* ---- One section of a file ---- */
 
@@ -152,7 +146,8 @@ static bool section_read(struct sources *sources, const struct file *file, const
                           ? "continues the value above it. Write each value on one line"
                           : "must be a [profile], or a name = value below one";
     if (reader.flaw != NULL)
-        fail(sources, "line %d of %.512s %s", reader.line_number, file->path, reader.flaw);
+        ADMIN_FAIL_FIRST(sources->failure, "line %d of %.512s %s", reader.line_number, file->path,
+                         reader.flaw);
     return reader.was_found;
 }
 
@@ -170,8 +165,9 @@ static const char *member(struct sources *sources, const json_t *object, const c
 {
     const json_t *value = json_object_get(object, key);
     if (json_object_size(value) > 0)
-        fail(sources, "%s of the profile [%.64s] must have its value on the same line", key,
-             sources->profile);
+        ADMIN_FAIL_FIRST(sources->failure,
+                         "%s of the profile [%.64s] must have its value on the same line", key,
+                         sources->profile);
     return json_string_length(value) > 0 ? json_string_value(value) : otherwise;
 }
 
@@ -201,15 +197,14 @@ static void file_read(struct sources *sources, const char *name_variable, const 
                                             (uint8_t *)file->text, &kept);
     explicit_bzero(file->text + kept, size - kept);
     if (flaw != NULL)
-        fail(sources, "%.512s cannot be read: %s", file->path, flaw);
+        ADMIN_FAIL_FIRST(sources->failure, "%.512s cannot be read: %s", file->path, flaw);
 }
 
-static void sources_open(struct sources *sources, char *failure)
+static void sources_open(struct sources *sources)
 {
     const char *name = variable("AWS_PROFILE", variable("AWS_DEFAULT_PROFILE", "default"));
     const bool is_default = strcmp(name, "default") == 0;
-    *sources = (struct sources){.profile = name, .failure = failure};
-    failure[0] = '\0';
+    *sources = (struct sources){.profile = name};
     file_read(sources, "AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials", &sources->credentials);
     file_read(sources, "AWS_CONFIG_FILE", "~/.aws/config", &sources->config);
     json_t *keys = json_object(), *config = json_object();
@@ -224,8 +219,8 @@ static void sources_open(struct sources *sources, char *failure)
     sources->keys = has_keys ? keys : config;
     json_decref(has_keys ? config : keys);
     if (!exists && !is_default)
-        fail(
-            sources,
+        ADMIN_FAIL_FIRST(
+            sources->failure,
             "there is no profile [%.64s] in ~/.aws/credentials or AWS_SHARED_CREDENTIALS_FILE, and "
             "no [profile %.64s] in ~/.aws/config or AWS_CONFIG_FILE. Check AWS_PROFILE",
             name, name);
@@ -290,11 +285,12 @@ static void identity_check(struct sources *sources, bool has_keys)
         (has_keys || setting(sources, "credential_process", NULL) != NULL))
         other = "role_arn without a web identity as its only source";
     if (other != NULL)
-        fail(sources,
-             "the profile [%.64s] has %s, which torc does not follow. Choose another profile that "
-             "has only: credential_process = aws configure export-credentials --profile %.64s "
-             "--format process",
-             sources->profile, other, sources->profile);
+        ADMIN_FAIL_FIRST(
+            sources->failure,
+            "the profile [%.64s] has %s, which torc does not follow. Choose another profile that "
+            "has only: credential_process = aws configure export-credentials --profile %.64s "
+            "--format process",
+            sources->profile, other, sources->profile);
 }
 
 /* All three values come from one place, since parts of different credentials never fit. If no place has keys, the
@@ -313,12 +309,13 @@ static void credentials_read(struct sources *sources, struct admin_s3_credential
         identity_check(sources, values[0][0] != '\0');
     }
     if ((values[0][0] == '\0') != (values[1][0] == '\0'))
-        fail(sources, "only one of %s is set",
-             is_in_files ? "aws_access_key_id and aws_secret_access_key of the profile"
-                         : "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+        ADMIN_FAIL_FIRST(sources->failure, "only one of %s is set",
+                         is_in_files ? "aws_access_key_id and aws_secret_access_key of the profile"
+                                     : "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     if (values[0][0] != '\0' && !admin_s3_credentials_set(credentials, values))
-        fail(sources, "the credentials for S3 are too long, or have a blank or a character that "
-                      "is not ASCII");
+        ADMIN_FAIL_FIRST(sources->failure,
+                         "the credentials for S3 are too long, or have a blank or a character that "
+                         "is not ASCII");
 }
 
 bool admin_s3_region_is_valid(const char *region)
@@ -334,9 +331,10 @@ static void host_check(struct sources *sources, const char *name, const char *ke
     const char *value = member(sources, json_object_get(sources->settings, "s3"), key,
                                setting(sources, key, "false"));
     if (strcasecmp(variable(name, value), "false") != 0)
-        fail(sources,
-             "torc does not follow %s. Turn it off, and name the host in AWS_ENDPOINT_URL_S3",
-             variable(name, NULL) != NULL ? name : key);
+        ADMIN_FAIL_FIRST(
+            sources->failure,
+            "torc does not follow %s. Turn it off, and name the host in AWS_ENDPOINT_URL_S3",
+            variable(name, NULL) != NULL ? name : key);
 }
 
 /* `own` is the variable for this service alone. */
@@ -347,8 +345,9 @@ static void endpoint_read(struct sources *sources, const char *service, const ch
                *text = setting(sources, "endpoint_url", NULL);
     json_t *services = json_object();
     if (name != NULL && !section_read(sources, &sources->config, "services", name, services))
-        fail(sources,
-             "~/.aws/config or AWS_CONFIG_FILE lacks the [services NAME] that the profile names");
+        ADMIN_FAIL_FIRST(
+            sources->failure,
+            "~/.aws/config or AWS_CONFIG_FILE lacks the [services NAME] that the profile names");
     text = member(sources, json_object_get(sources->settings, service), "endpoint_url", text);
     text = member(sources, json_object_get(services, service), "endpoint_url", text);
     text = variable(own, variable("AWS_ENDPOINT_URL", text));
@@ -358,8 +357,9 @@ static void endpoint_read(struct sources *sources, const char *service, const ch
          strpbrk(endpoint, "@?#") != NULL ||
          curl_url_set(url, CURLUPART_URL, endpoint, 0) != CURLUE_OK ||
          (strncmp(endpoint, "https://", 8) != 0 && strncmp(endpoint, "http://", 7) != 0)))
-        fail(sources, "the endpoint (AWS_ENDPOINT_URL) must look like https://HOST or "
-                      "http://HOST:PORT, without a user or a query");
+        ADMIN_FAIL_FIRST(sources->failure,
+                         "the endpoint (AWS_ENDPOINT_URL) must look like https://HOST or "
+                         "http://HOST:PORT, without a user or a query");
     for (size_t size = strlen(endpoint); size > 0 && endpoint[size - 1] == '/'; size--)
         endpoint[size - 1] = '\0';
     curl_url_cleanup(url);
@@ -372,14 +372,15 @@ static void settings_read(struct sources *sources, struct admin_s3_profile *prof
     const char *region = variable("AWS_DEFAULT_REGION", setting(sources, "region", "us-east-1"));
     if (!copy(variable("AWS_REGION", region), profile->region, sizeof(profile->region)) ||
         !admin_s3_region_is_valid(profile->region))
-        fail(sources, "the region (AWS_REGION) must look like eu-west-1");
+        ADMIN_FAIL_FIRST(sources->failure, "the region (AWS_REGION) must look like eu-west-1");
     if (!copy(variable("AWS_CA_BUNDLE", setting(sources, "ca_bundle", "")), profile->ca_bundle,
               sizeof(profile->ca_bundle)))
-        fail(sources, "AWS_CA_BUNDLE must be the path of a file");
+        ADMIN_FAIL_FIRST(sources->failure, "AWS_CA_BUNDLE must be the path of a file");
     const char *attempts = variable("AWS_MAX_ATTEMPTS", setting(sources, "max_attempts", NULL));
     if ((attempts != NULL && !base_number_read_unsigned(base_bytes_text(attempts), &tries)) ||
         tries == 0 || tries > TRIES_MAX)
-        fail(sources, "AWS_MAX_ATTEMPTS must be a number from 1 to %d", TRIES_MAX);
+        ADMIN_FAIL_FIRST(sources->failure, "AWS_MAX_ATTEMPTS must be a number from 1 to %d",
+                         TRIES_MAX);
     profile->tries_max = (uint32_t)tries;
     const char *style =
         member(sources, json_object_get(sources->settings, "s3"), "addressing_style", "auto");
@@ -387,7 +388,7 @@ static void settings_read(struct sources *sources, struct admin_s3_profile *prof
                      : strcasecmp(style, "virtual") == 0 ? ADMIN_S3_STYLE_VIRTUAL
                                                          : ADMIN_S3_STYLE_AUTO;
     if (profile->style == ADMIN_S3_STYLE_AUTO && strcasecmp(style, "auto") != 0)
-        fail(sources, "addressing_style must be auto, path or virtual");
+        ADMIN_FAIL_FIRST(sources->failure, "addressing_style must be auto, path or virtual");
     host_check(sources, "AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint");
     host_check(sources, "AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint");
     host_check(sources, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "ignore_configured_endpoint_urls");
@@ -399,32 +400,37 @@ static void issuer_read(struct sources *sources, struct admin_s3_profile *profil
 {
     struct admin_s3_issuer *issuer = &profile->issuer;
     if (!copy(setting(sources, "credential_process", ""), issuer->command, sizeof(issuer->command)))
-        fail(sources, "credential_process is too long, or has a control character");
+        ADMIN_FAIL_FIRST(sources->failure,
+                         "credential_process is too long, or has a control character");
     if (issuer->command[0] != '\0')
         return;
     if (!copy(variable("AWS_WEB_IDENTITY_TOKEN_FILE",
                        setting(sources, "web_identity_token_file", "")),
               issuer->token_file, sizeof(issuer->token_file)))
-        fail(sources, "AWS_WEB_IDENTITY_TOKEN_FILE must be the path of a file");
+        ADMIN_FAIL_FIRST(sources->failure,
+                         "AWS_WEB_IDENTITY_TOKEN_FILE must be the path of a file");
     if (issuer->token_file[0] == '\0')
-        fail(sources,
-             "there are no credentials for S3. Set AWS_ACCESS_KEY_ID and "
-             "AWS_SECRET_ACCESS_KEY, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN. Or put "
-             "both keys or credential_process into the profile [%.64s] of "
-             "~/.aws/credentials or AWS_SHARED_CREDENTIALS_FILE. Instance roles and SSO "
-             "work only through credential_process",
-             sources->profile);
+        ADMIN_FAIL_FIRST(
+            sources->failure,
+            "there are no credentials for S3. Set AWS_ACCESS_KEY_ID and "
+            "AWS_SECRET_ACCESS_KEY, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN. Or put "
+            "both keys or credential_process into the profile [%.64s] of "
+            "~/.aws/credentials or AWS_SHARED_CREDENTIALS_FILE. Instance roles and SSO "
+            "work only through credential_process",
+            sources->profile);
     if (!copy(variable("AWS_ROLE_ARN", setting(sources, "role_arn", "")), issuer->role,
               sizeof(issuer->role)) ||
         issuer->role[0] == '\0')
-        fail(sources, "a web identity token needs a role in AWS_ROLE_ARN");
+        ADMIN_FAIL_FIRST(sources->failure, "a web identity token needs a role in AWS_ROLE_ARN");
     /* Kubernetes sets the variable for the whole pod, so it need not be the operator's choice. */
     if (strcmp(issuer->role, setting(sources, "role_arn", issuer->role)) != 0)
-        fail(sources, "AWS_ROLE_ARN and role_arn of the profile name different roles. Remove one");
+        ADMIN_FAIL_FIRST(
+            sources->failure,
+            "AWS_ROLE_ARN and role_arn of the profile name different roles. Remove one");
     if (!copy(
             variable("AWS_ROLE_SESSION_NAME", setting(sources, "role_session_name", "torc-admin")),
             issuer->session_name, sizeof(issuer->session_name)))
-        fail(sources, "AWS_ROLE_SESSION_NAME may have up to 64 characters");
+        ADMIN_FAIL_FIRST(sources->failure, "AWS_ROLE_SESSION_NAME may have up to 64 characters");
     ADMIN_STORE(issuer->endpoint, "%s", admin_s3_amazon("sts", profile->region).text);
     endpoint_read(sources, "sts", "AWS_ENDPOINT_URL_STS", issuer->endpoint);
 }
@@ -434,22 +440,22 @@ bool admin_s3_profile_read(struct admin_s3_profile *profile,
 {
     struct sources sources;
     memset(profile, 0, sizeof(*profile));
-    sources_open(&sources, failure);
+    sources_open(&sources);
     credentials_read(&sources, &profile->credentials);
     settings_read(&sources, profile);
     if (profile->credentials.key_id[0] == '\0')
         issuer_read(&sources, profile);
+    admin_store(failure, ADMIN_OBJECTS_FAILURE_SIZE, "%s", sources.failure);
     return sources_close(&sources);
 }
 
 bool admin_s3_credentials_renew(struct admin_s3_credentials *credentials)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     struct sources sources;
     if (variable("AWS_ACCESS_KEY_ID", NULL) != NULL)
         return false;
     struct admin_s3_credentials fresh = *credentials;
-    sources_open(&sources, failure);
+    sources_open(&sources);
     credentials_read(&sources, &fresh);
     bool has_changed = sources_close(&sources) && memcmp(&fresh, credentials, sizeof(fresh)) != 0;
     if (has_changed)

@@ -41,10 +41,7 @@ struct exporting {
     char unfinished[PATH_MAX], dir[PATH_MAX];
 };
 
-static int write_fail(const char *path)
-{
-    return admin_fail("%s cannot be written: %s", path, strerror(errno));
-}
+#define NOT_WRITTEN "%s cannot be written: %s"
 
 /* Another export may have renamed the file between open and flock. */
 static bool is_ours(int fd, const char *path)
@@ -65,7 +62,7 @@ static FILE *unfinished_open(const char *path)
     if (is_taken)
         admin_fail("another export is writing %s", path);
     else if (file == NULL)
-        write_fail(path);
+        admin_fail(NOT_WRITTEN, path, strerror(errno));
     if (file == NULL && fd >= 0)
         close(fd);
     return file;
@@ -77,7 +74,7 @@ static int publish(const struct exporting *export, FILE *file)
     const struct base_whole_file whole = {.path = export->path};
     if (fsync(fileno(file)) != 0 ||
         base_whole_file_publish(&whole, export->unfinished) == BASE_WHOLE_FILE_FAILED)
-        return write_fail(export->path);
+        return admin_fail(NOT_WRITTEN, export->path, strerror(errno));
     return 0;
 }
 
@@ -174,7 +171,7 @@ static int check_files(struct exporting *export)
         return admin_refuse("%s is a part of a backup; name a new file, such as dump.rdb",
                             export->path);
     if (admin_is_dry_run && access(export->dir, W_OK) != 0)
-        return write_fail(export->unfinished);
+        return admin_fail(NOT_WRITTEN, export->unfinished, strerror(errno));
     if (admin_is_dry_run && !plan_show(export, exists))
         return 2;
     /* Timers replace the file with --yes, and cron would mail each warning. */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <sys/statvfs.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/whole_file.h"
 
 static uint64_t room_of(const struct statvfs *facts)
@@ -18,10 +19,9 @@ static uint64_t room_of(const struct statvfs *facts)
 
 uint64_t admin_source_disk_room(const char *dir)
 {
-    char copy[PATH_MAX];
+    struct admin_text copy = admin_text("%s", dir);
     struct statvfs facts;
-    snprintf(copy, sizeof(copy), "%s", dir);
-    for (char *path = copy; statvfs(path, &facts) != 0; path = dirname(path)) {
+    for (char *path = copy.text; statvfs(path, &facts) != 0; path = dirname(path)) {
         if (errno != ENOENT || strcmp(path, ".") == 0 || strcmp(path, "/") == 0)
             return UINT64_MAX;
     }

@@ -51,11 +51,10 @@ enum torc_status admin_source_sentinel_hear(struct admin_source_link *link,
 bool admin_source_sentinel_reaches(struct admin_source_link *link,
                                    const struct admin_source_peer *address)
 {
-    char field[ADMIN_SOURCE_NAME_SIZE];
     struct admin_source_reply reply;
     char joined[NET_ADDRESS_TEXT_SIZE];
-    snprintf(field, sizeof(field), " laddr=%s ",
-             net_address_join(address->host, address->port, joined));
+    const struct admin_text field =
+        admin_text(" laddr=%s ", net_address_join(address->host, address->port, joined));
     return admin_source_ask(link, &reply, "CLIENT LIST TYPE pubsub") == TORC_OK &&
-           admin_source_text_has(reply.text, field);
+           admin_source_text_has(reply.text, field.text);
 }

@@ -85,8 +85,8 @@ static struct admin_text segment_name(uint64_t offset)
     return admin_text(SEGMENT_PREFIX "%020" PRIu64, offset);
 }
 
-static bool fail(const struct admin_source_spool *spool, const char *verb,
-                 char error[ADMIN_SOURCE_ERROR_SIZE])
+static bool errno_explain(const struct admin_source_spool *spool, const char *verb,
+                          char error[ADMIN_SOURCE_ERROR_SIZE])
 {
     if (errno == ENOSPC || errno == EDQUOT)
         snprintf(
@@ -181,7 +181,7 @@ static bool head_write(struct admin_source_spool *spool,
     base_put_le64(head + HEAD_CHECKSUM_AT, base_hash(base_bytes_of(head, HEAD_CHECKSUM_AT)));
     const struct base_bytes content = base_bytes_of(head, sizeof(head));
     return base_whole_file_write(&file, &content, 1) == BASE_WHOLE_FILE_WRITTEN ||
-           fail(spool, "write", error);
+           errno_explain(spool, "write", error);
 }
 
 /* Leaves the id 0 if there is no head. */
@@ -192,7 +192,7 @@ static enum torc_status head_read(struct admin_source_spool *spool,
     uint8_t head[HEAD_SIZE + 1];
     int fd = openat(spool->dir_fd, HEAD_NAME, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return errno == ENOENT || fail(spool, "read", error) ? TORC_OK : TORC_IO;
+        return errno == ENOENT || errno_explain(spool, "read", error) ? TORC_OK : TORC_IO;
     ssize_t size = read(fd, head, sizeof(head));
     close(fd);
     if (size != HEAD_SIZE || memcmp(head, MAGIC, 8) != 0 || base_get_le64(head + 8) == 0 ||
@@ -220,7 +220,7 @@ static bool segments_list(struct admin_source_spool *spool, char error[ADMIN_SOU
 {
     DIR *dir = opendir(spool->dir);
     if (dir == NULL)
-        return fail(spool, "read", error);
+        return errno_explain(spool, "read", error);
     for (const struct dirent *entry; (entry = readdir(dir)) != NULL;) {
         struct base_bytes rest = base_bytes_text(entry->d_name);
         struct stat file;
@@ -261,12 +261,12 @@ static bool newest_recover(struct admin_source_spool *spool, char error[ADMIN_SO
     spool->fd =
         openat(spool->dir_fd, segment_name(newest->offset).text, O_RDWR | O_APPEND | O_CLOEXEC);
     if (spool->fd < 0)
-        return fail(spool, "open", error);
+        return errno_explain(spool, "open", error);
     struct cursor cursor = {.fd = spool->fd, .offset = newest->offset};
     while (record_read(spool, spool->facts.id, &cursor) > 0)
         continue;
     if (errno != 0 || ftruncate(spool->fd, (off_t)cursor.at) != 0 || fsync(spool->fd) != 0)
-        return fail(spool, "recover", error);
+        return errno_explain(spool, "recover", error);
     spool->facts.size -= newest->size - cursor.at;
     spool->file_size = newest->size = cursor.at;
     spool->facts.synced.offset = cursor.offset;
@@ -293,21 +293,21 @@ static enum torc_status recover(struct admin_source_spool *spool,
     facts->size += facts->has_snapshot ? facts->snapshot_size : 0;
     if (spool->segment_count > 0 && !newest_recover(spool, error))
         return TORC_IO;
-    return fsync(spool->dir_fd) == 0 || fail(spool, "sync", error) ? TORC_OK : TORC_IO;
+    return fsync(spool->dir_fd) == 0 || errno_explain(spool, "sync", error) ? TORC_OK : TORC_IO;
 }
 
 static enum torc_status lock(struct admin_source_spool *spool, char error[ADMIN_SOURCE_ERROR_SIZE])
 {
     if (mkdir(spool->dir, 0700) == 0 ? !base_directory_sync(admin_path(spool->dir, "..").text)
                                      : errno != EEXIST) {
-        (void)fail(spool, "make", error);
+        (void)errno_explain(spool, "make", error);
         return TORC_IO;
     }
     spool->dir_fd = open(spool->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (spool->dir_fd >= 0 && flock(spool->dir_fd, LOCK_EX | LOCK_NB) == 0)
         return TORC_OK;
     if (errno != EWOULDBLOCK) {
-        (void)fail(spool, spool->dir_fd < 0 ? "open" : "lock", error);
+        (void)errno_explain(spool, spool->dir_fd < 0 ? "open" : "lock", error);
         return TORC_IO;
     }
     snprintf(
@@ -334,7 +334,7 @@ enum torc_status admin_source_spool_open(const char *dir, uint64_t size_max,
     ADMIN_STORE(spool->snapshot_path, "%s/" SNAPSHOT_NAME, spool->dir);
     ADMIN_STORE(spool->head_path, "%s/" HEAD_NAME, spool->dir);
     errno = ENAMETOOLONG;
-    if (strlen(dir) < sizeof(spool->dir) || fail(spool, "open", error))
+    if (strlen(dir) < sizeof(spool->dir) || errno_explain(spool, "open", error))
         status = lock(spool, error);
     if (status == TORC_OK)
         status = recover(spool, error);
@@ -368,7 +368,7 @@ static bool file_begin(struct admin_source_spool *spool, const char *name,
     spool->file_size = 0;
     spool->fd =
         openat(spool->dir_fd, name, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-    return (spool->fd >= 0 && fsync(spool->dir_fd) == 0) || fail(spool, "write", error);
+    return (spool->fd >= 0 && fsync(spool->dir_fd) == 0) || errno_explain(spool, "write", error);
 }
 
 static bool file_write(struct admin_source_spool *spool, struct base_bytes bytes,
@@ -387,7 +387,7 @@ static bool file_write(struct admin_source_spool *spool, struct base_bytes bytes
         return false;
     }
     if (!admin_source_disk_write(spool->fd, bytes))
-        return fail(spool, "write", error);
+        return errno_explain(spool, "write", error);
     spool->file_size += bytes.size;
     pthread_mutex_lock(&spool->mutex);
     spool->facts.size += bytes.size;
@@ -399,7 +399,7 @@ static bool file_write(struct admin_source_spool *spool, struct base_bytes bytes
 
 static bool file_sync(struct admin_source_spool *spool, char error[ADMIN_SOURCE_ERROR_SIZE])
 {
-    return fdatasync(spool->fd) == 0 || fail(spool, "sync", error);
+    return fdatasync(spool->fd) == 0 || errno_explain(spool, "sync", error);
 }
 
 bool admin_source_spool_begin(struct admin_source_spool *spool, char error[ADMIN_SOURCE_ERROR_SIZE])

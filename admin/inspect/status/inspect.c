@@ -72,10 +72,9 @@ static void facts_gather(const struct admin_view *view, struct key_facts *facts)
 
 static void facts_print(const struct key_facts *facts)
 {
-    char key[512];
-    base_log_quote(key, sizeof(key), (const char *)facts->key.data, facts->key.size);
     printf("key      %s\ntoken    %016" PRIx64 "\nvnode    %u (epoch %" PRIu64 ")\nshard    %u\n",
-           key, facts->token, facts->vnode, facts->epoch, facts->group);
+           admin_quoted(facts->key, 512).text, facts->token, facts->vnode, facts->epoch,
+           facts->group);
     if (facts->leader == 0)
         printf("leader   none\n");
     else

@@ -25,13 +25,6 @@ bool admin_host_address(const char *host, unsigned port, char ret_address[NET_CL
                     admin_address(plain, port).text) < NET_CLUSTER_SEED_SIZE;
 }
 
-unsigned admin_host_of(const char *address, char ret_host[NET_ADDRESS_HOST_SIZE])
-{
-    TORC_ASSERT(net_address_is_peer(address));
-    net_address_host(address, ret_host);
-    return net_address_port(address);
-}
-
 unsigned admin_host_port(const struct net_cluster_file *file, const char *host)
 {
     for (size_t i = 0; i < file->seed_count; i++) {
@@ -44,10 +37,8 @@ unsigned admin_host_port(const struct net_cluster_file *file, const char *host)
 unsigned admin_host_count(const struct net_cluster_file *file)
 {
     unsigned count = 0;
-    for (size_t i = 0; i < file->seed_count; i++) {
-        char host[NET_ADDRESS_HOST_SIZE];
-        unsigned port = admin_host_of(file->seeds[i], host);
-        count += admin_host_port(file, host) == port;
-    }
+    for (size_t i = 0; i < file->seed_count; i++)
+        count += admin_host_port(file, admin_address_host(file->seeds[i]).text) ==
+                 net_address_port(file->seeds[i]);
     return count;
 }

@@ -15,8 +15,6 @@ enum { ADMIN_HOST_HTTP_OFFSET = 2000, ADMIN_HOST_PORT_MAX = 63000 };
 bool admin_host_read(const char *text, char ret_host[NET_ADDRESS_HOST_SIZE]);
 /* False: the text is no host, or too long for a seed. */
 bool admin_host_address(const char *host, unsigned port, char ret_address[NET_CLUSTER_SEED_SIZE]);
-/* Returns the port. The address must be valid (net_address_is_peer). */
-unsigned admin_host_of(const char *address, char ret_host[NET_ADDRESS_HOST_SIZE]);
 /* Returns the port of the first seed on this host, or 0. */
 unsigned admin_host_port(const struct net_cluster_file *file, const char *host);
 /* Counts the different hosts of the seeds. */

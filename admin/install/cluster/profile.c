@@ -169,10 +169,8 @@ static const char *const *all_names(const struct profile *profile, size_t *ret_c
     static const char *all[LOCAL_NAMES + NET_CLUSTER_SEEDS_MAX + NAMES_MAX + 1] = {
         "localhost", "127.0.0.1", "::1"};
     size_t count = LOCAL_NAMES;
-    for (size_t i = 0; i < profile->cluster.seed_count; i++) {
-        admin_host_of(profile->cluster.seeds[i], hosts[i]);
-        all[count++] = hosts[i];
-    }
+    for (size_t i = 0; i < profile->cluster.seed_count; i++)
+        all[count++] = net_address_host(profile->cluster.seeds[i], hosts[i]);
     for (size_t i = 0; i < profile->name_count; i++)
         all[count++] = profile->names[i];
     all[count] = NULL;
@@ -292,7 +290,7 @@ static int add_source_names(struct profile *profile)
     int code =
         add_each(profile, admin_text_of(admin_file_bytes(&source->names)).text, 0 /* port */);
     for (size_t i = 0; i < source->cluster.seed_count && code == 0; i++) {
-        admin_host_of(source->cluster.seeds[i], host);
+        net_address_host(source->cluster.seeds[i], host);
         code = admin_host_port(&profile->cluster, host) == 0 ? add_name(profile, host) : 0;
     }
     return code;
@@ -724,10 +722,9 @@ static int take_source(struct profile *profile, const struct request *request, b
 static int renew_certificate(struct profile *profile, struct request *request)
 {
     static struct net_cluster_file before;
-    char host[NET_ADDRESS_HOST_SIZE];
     size_t name_count = profile->name_count;
     before = profile->cluster;
-    request->port = admin_host_of(before.seeds[0], host);
+    request->port = net_address_port(before.seeds[0]);
     struct admin_text cert = path_of(profile, "tls.crt");
     bool is_made_here = tls_issue_has_made(cert.text, path_of(profile, "ca.crt").text);
     bool keeps_old = !is_made_here || !has_matching_key(profile);

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 #include "lib/base/whole_file.h"
 
@@ -17,10 +18,9 @@ enum { PROC_TEXT_SIZE_MAX = 4096, TAIL_BYTES_MAX = 16384 };
  * file. */
 static size_t proc_read(pid_t pid, const char *name, char *buffer, size_t buffer_size)
 {
-    char path[64];
-    snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
     size_t size;
-    if (!base_whole_file_read(path, buffer, buffer_size - 1, &size))
+    if (!base_whole_file_read(admin_text("/proc/%d/%s", (int)pid, name).text, buffer,
+                              buffer_size - 1, &size))
         size = 0;
     buffer[size] = '\0';
     return size;

@@ -87,7 +87,7 @@ static void host_add(const struct tls_context *context, const char *address)
     char host[NET_ADDRESS_HOST_SIZE];
     if (!net_address_is_peer(address) || present.name_count == TLS_FACTS_NAMES_MAX)
         return;
-    admin_host_of(address, host);
+    net_address_host(address, host);
     for (size_t i = 0; i < present.name_count; i++) {
         if (strcasecmp(present.names[i], host) == 0)
             return;

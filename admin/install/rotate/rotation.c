@@ -85,7 +85,7 @@ static void print_loop(const struct admin_rotate *rotation)
         if (!admin_rotate_has_node(rotation, node) || !net_address_is_peer(node->address))
             continue;
         size_t first = 0;
-        admin_host_of(node->address, hosts[count]);
+        net_address_host(node->address, hosts[count]);
         while (strcasecmp(hosts[first], hosts[count]) != 0)
             first++;
         if (first == count)

@@ -74,8 +74,7 @@ bool admin_setup_host_find(const struct net_cluster_file *cluster,
     bool is_alone = false;
     for (size_t i = 0; i < cluster->seed_count; i++) {
         char host[NET_ADDRESS_HOST_SIZE];
-        admin_host_of(cluster->seeds[i], host);
-        unsigned rank = admin_setup_host_rank(host);
+        unsigned rank = admin_setup_host_rank(net_address_host(cluster->seeds[i], host));
         if (rank > best) {
             memcpy(ret_host, host, sizeof(host));
             best = rank;

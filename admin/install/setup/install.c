@@ -70,8 +70,7 @@ static int check_listen(const struct install *install)
         !net_address_is_loopback(listen))
         return 0;
     for (size_t i = 0; i < cluster->seed_count; i++) {
-        admin_host_of(cluster->seeds[i], host);
-        if (admin_setup_host_rank(host) == 0)
+        if (admin_setup_host_rank(net_address_host(cluster->seeds[i], host)) == 0)
             return admin_refuse("--listen %s also applies to the nodes, and other machines such as "
                                 "%s could not reach them. Give the IP address of %s, or ::. If a "
                                 "tunnel forwards to them, give --force",

@@ -192,7 +192,6 @@ void admin_setup_settings(const struct admin_setup_machine *machine,
                           const struct admin_setup_process *process, struct base_builder *out)
 {
     bool is_node = process->kind == ADMIN_SETUP_NODE;
-    char memory[BASE_UNITS_SIZE];
     base_builder_format(out,
                         "# torc-setup wrote this file, and leaves it alone once you have edited "
                         "it.\n# %s(1) lists all settings.\n",
@@ -203,8 +202,8 @@ void admin_setup_settings(const struct admin_setup_machine *machine,
     const char *loopback = strncmp(wishes->listen, "127.", 4) == 0 ? wishes->listen : "127.0.0.1";
     base_builder_format(out, "cluster_file: '%s/cluster.yaml'\nmemory: %s\nhttp.listen: '%s:%u'\n",
                         machine->etc,
-                        base_spell_size(admin_setup_memory(wishes, process->kind), memory),
-                        loopback, first + ADMIN_HOST_HTTP_OFFSET + process->number - 1);
+                        admin_size_word(admin_setup_memory(wishes, process->kind)).text, loopback,
+                        first + ADMIN_HOST_HTTP_OFFSET + process->number - 1);
     /* A line here wins over the cluster's stored setting, so only an option writes one. */
     if (wishes->metrics != NULL)
         base_builder_format(out, "metrics: %s\n",

@@ -155,24 +155,25 @@ static int processes_find(char *const *names, size_t name_count)
 {
     static const struct admin_setup_wishes none;
     const unsigned most[] = {ADMIN_SETUP_NODES_MAX, ADMIN_SETUP_ROUTERS_MAX};
-    char all[ADMIN_SETUP_PROCESSES_MAX * sizeof(processes[0].name)] = "";
+    struct admin_text all = {""};
     for (enum admin_setup_kind kind = 0; kind < ADMIN_SETUP_KINDS; kind++) {
         for (unsigned number = 1; number <= most[kind]; number++) {
             struct admin_setup_process *process = &processes[process_count];
             admin_setup_process_of(&machine, &none, kind, number, process);
             if (access(process->settings, F_OK) != 0)
                 continue;
-            ADMIN_APPEND(all, " %s", process->name);
+            admin_text_add(&all, " %s", process->name);
             process_count += name_count == 0 || is_among(process->name, names, name_count);
         }
     }
-    if (all[0] == '\0')
+    if (all.text[0] == '\0')
         return admin_refuse(
             "%s has no settings of a node or router; give the --dir of the setup, or "
             "set up this machine with `torc-setup <INVITE`",
             machine.etc);
     if (name_count > 0 && process_count != name_count)
-        return admin_refuse("name some of these processes, each once, or none for all:%s", all);
+        return admin_refuse("name some of these processes, each once, or none for all:%s",
+                            all.text);
     return 0;
 }
 

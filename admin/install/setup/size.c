@@ -206,7 +206,6 @@ static struct admin_setup_resources measure(const struct admin_setup_machine *ma
 static bool offer(const struct admin_setup_writer *writer, const struct admin_invite *invite,
                   const struct admin_setup_wishes *wishes, struct admin_setup_counts counts)
 {
-    char host[NET_ADDRESS_HOST_SIZE];
     if (wishes->nodes != ADMIN_SETUP_UNSET || wishes->routers != ADMIN_SETUP_UNSET ||
         (counts.nodes <= 1 && counts.routers <= 1))
         return false;
@@ -216,9 +215,8 @@ static bool offer(const struct admin_setup_writer *writer, const struct admin_in
                counts_text(counts).text, counts.nodes, counts.routers);
         return false;
     }
-    uint64_t port = wishes->port != ADMIN_SETUP_UNSET
-                        ? wishes->port
-                        : admin_host_of(invite->cluster.seeds[0], host);
+    uint64_t port = wishes->port != ADMIN_SETUP_UNSET ? wishes->port
+                                                      : net_address_port(invite->cluster.seeds[0]);
     fprintf(stderr, "This machine has room for %s.\n", counts_text(counts).text);
     if (counts.nodes > 1)
         fprintf(stderr, "Its firewall must then admit the cluster's machines to the %s.\n",

@@ -187,10 +187,9 @@ static int settle_host(struct admin_setup_wishes *wishes, const struct admin_set
                             wishes->host);
     if (wishes->host != NULL || wishes->nodes == 0)
         return 0;
-    for (size_t i = 0; i < cluster->seed_count; i++) {
-        admin_host_of(cluster->seeds[i], host);
-        admin_text_add(&hosts, "%s%s", i == 0 ? "" : ", ", host);
-    }
+    for (size_t i = 0; i < cluster->seed_count; i++)
+        admin_text_add(&hosts, "%s%s", i == 0 ? "" : ", ",
+                       net_address_host(cluster->seeds[i], host));
     return admin_refuse("neither the addresses nor the name of this machine tell which of the "
                         "invite's hosts (%s) it is; give --host NAME, with the name or IP address "
                         "by which the other machines reach this one",
@@ -286,7 +285,6 @@ int admin_setup_wishes_complete(struct admin_setup_wishes *wishes,
                                 const struct admin_setup_wishes *earlier,
                                 const struct admin_invite *invite)
 {
-    char host[NET_ADDRESS_HOST_SIZE];
     bool has_cluster_key = invite->files[ADMIN_INVITE_CLUSTER_KEY].size > 0;
     settle(&wishes->nodes, earlier->nodes, has_cluster_key ? 1 : 0);
     settle(&wishes->routers, earlier->routers, 1);
@@ -306,6 +304,6 @@ int admin_setup_wishes_complete(struct admin_setup_wishes *wishes,
         return 2;
     unsigned port = wishes->host != NULL ? admin_host_port(&invite->cluster, wishes->host) : 0;
     settle(&wishes->port, earlier->port,
-           port != 0 ? port : admin_host_of(invite->cluster.seeds[0], host));
+           port != 0 ? port : net_address_port(invite->cluster.seeds[0]));
     return check(wishes, has_cluster_key);
 }

@@ -64,7 +64,7 @@ static bool must_end(const struct repair *repair)
     return repair->code != 0 || repair->finish->has_saved || admin_is_interrupted();
 }
 
-static bool fail(struct repair *repair, const struct key *key, const char *reason)
+static bool key_give_up(struct repair *repair, const struct key *key, const char *reason)
 {
     repair->code =
         admin_finish_is_open(repair->finish)
@@ -90,7 +90,7 @@ static bool database_select(struct repair *repair, const struct key *key)
 {
     struct finish_primary *owner = key->owner;
     return admin_source_select(owner->link, repair->database, &owner->database) == TORC_OK ||
-           fail(repair, key, admin_source_link_error(owner->link));
+           key_give_up(repair, key, admin_source_link_error(owner->link));
 }
 
 static struct admin_follow_command command_of(const struct key *key, const char *command)
@@ -168,7 +168,7 @@ static void theirs_compare(struct repair *repair, const struct round *round,
         else if (status == TORC_CONDITION && key->step == STEP_CONTENTS)
             key->step = STEP_FETCH; /* XINFO fails if its key has just expired. */
         else if (repair->code == 0)
-            (void)fail(repair, key, admin_source_link_error(owner->link));
+            (void)key_give_up(repair, key, admin_source_link_error(owner->link));
         if (status != TORC_OK && status != TORC_DENIED && status != TORC_UNSUPPORTED &&
             status != TORC_CONDITION)
             return;
@@ -185,7 +185,7 @@ static bool round_run(struct repair *repair, const struct round *round, bool can
     if (outcome == ADMIN_FOLLOW_REFUSED && can_shrink)
         return false;
     if (outcome != ADMIN_FOLLOW_DONE)
-        return fail(repair, round->keys[0], finish->site.trouble);
+        return key_give_up(repair, round->keys[0], finish->site.trouble);
     TORC_ASSERT(torc_reply_value(ours)->count == round->count);
     for (size_t i = 0; i < finish->count && !must_end(repair); i++)
         theirs_compare(repair, round, &finish->primaries[i], torc_reply_value(ours));
@@ -235,7 +235,7 @@ static bool replacement_write(struct repair *repair, const struct key *key,
     if (!database_select(repair, key))
         return false;
     if (admin_source_call(key->owner->link, dump.words, dump.count, &payload) != TORC_OK)
-        return fail(repair, key, admin_source_link_error(key->owner->link));
+        return key_give_up(repair, key, admin_source_link_error(key->owner->link));
     const struct base_bytes restore[] = {
         base_bytes_text("RESTORE"),
         base_builder_bytes(&key->name),
@@ -322,7 +322,7 @@ static void page_fetch(struct repair *repair)
                      outcome == ADMIN_FOLLOW_AGAIN
                          ? "Run this command again; --pause-writers also holds expiries back"
                          : "Delete or exclude the key, or run the follower with --restart");
-        (void)fail(repair, round.keys[0], site->trouble);
+        (void)key_give_up(repair, round.keys[0], site->trouble);
     }
 }
 

@@ -18,7 +18,6 @@ enum {
     REPORT_MS = 1000,
     LINE_MS = 5000,
     CALM_LINE_MS = 60000, /* For a cluster that has caught up. */
-    LINE_SIZE = ADMIN_SOURCE_ERROR_SIZE + 256,
 };
 
 static const char *const phase_names[] = {"waiting", "receiving", "checking",
@@ -139,35 +138,35 @@ static bool has_caught_up(const struct sight *sight)
 static void line_log(const struct admin_reporter *reporter, const struct sight *sight,
                      uint64_t passed_ms)
 {
-    char line[LINE_SIZE] = "";
+    struct admin_text line;
     uint64_t rate = (sight->write_count - reporter->shown.write_count) * 1000 / (passed_ms + 1);
     if (sight->phase == ADMIN_PHASE_WAITING)
-        ADMIN_APPEND(line, "waiting for the snapshot%s",
-                     sight->trouble[0] != '\0'
-                         ? ""
-                         : ", which the source begins after its repl-diskless-sync-delay");
+        line = admin_text("waiting for the snapshot%s",
+                          sight->trouble[0] != '\0'
+                              ? ""
+                              : ", which the source begins after its repl-diskless-sync-delay");
     else if (sight->phase == ADMIN_PHASE_RECEIVING)
-        ADMIN_APPEND(line, "receiving the snapshot: %s%s%s",
-                     admin_bytes(sight->snapshot_received).text,
-                     sight->lacks_snapshot_size ? "" : " of ",
-                     sight->lacks_snapshot_size ? "" : admin_bytes(sight->snapshot_size).text);
+        line =
+            admin_text("receiving the snapshot: %s%s%s", admin_bytes(sight->snapshot_received).text,
+                       sight->lacks_snapshot_size ? "" : " of ",
+                       sight->lacks_snapshot_size ? "" : admin_bytes(sight->snapshot_size).text);
     else if (sight->phase != ADMIN_PHASE_APPLYING)
-        ADMIN_APPEND(line, "%s the %s", phase_names[sight->phase],
-                     reporter->replicas != NULL ? "snapshot" : "keys");
+        line = admin_text("%s the %s", phase_names[sight->phase],
+                          reporter->replicas != NULL ? "snapshot" : "keys");
     else
-        ADMIN_APPEND(line, "%s: %s and %s behind, %s writes per second",
-                     has_caught_up(sight) ? "caught up"
-                     : sight->catches_up  ? "catching up"
-                                          : "not catching up",
-                     admin_bytes(sight->lag_bytes).text, admin_duration(sight->lag_ms).text,
-                     admin_count(rate).text);
+        line = admin_text("%s: %s and %s behind, %s writes per second",
+                          has_caught_up(sight) ? "caught up"
+                          : sight->catches_up  ? "catching up"
+                                               : "not catching up",
+                          admin_bytes(sight->lag_bytes).text, admin_duration(sight->lag_ms).text,
+                          admin_count(rate).text);
     if (sight->trouble[0] != '\0')
-        admin_service_log(BASE_LOG_WARN, "import_trouble", "%s; %s", line, sight->trouble);
+        admin_service_log(BASE_LOG_WARN, "import_trouble", "%s; %s", line.text, sight->trouble);
     else
-        admin_service_log(BASE_LOG_INFO, "import_progress", "%s", line);
+        admin_service_log(BASE_LOG_INFO, "import_progress", "%s", line.text);
     /* Scripts wait for this line before they stop the writers. */
     if (!reporter->json && has_caught_up(sight) && !has_caught_up(&reporter->shown))
-        printf("%s %s\n", admin_date(admin_unix_ms(), "").text, line);
+        printf("%s %s\n", admin_date(admin_unix_ms(), "").text, line.text);
 }
 
 static void json_print(const struct admin_reporter *reporter, const struct sight *sight)

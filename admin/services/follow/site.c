@@ -13,13 +13,6 @@ enum { TIMEOUT_MS = 10000, COUNT_TIMEOUT_MS = 50000 };
 /* A row of code belongs to no database, so neither FLUSHALL nor SWAPDB touches it. */
 #define POSITION_NAME "{code}import"
 
-static enum admin_follow_outcome note(struct admin_follow_site *site,
-                                      enum admin_follow_outcome outcome, const char *trouble)
-{
-    snprintf(site->trouble, sizeof(site->trouble), "%s", trouble);
-    return outcome;
-}
-
 static enum admin_follow_outcome outcome_of(struct admin_follow_site *site,
                                             const struct torc_reply *reply)
 {
@@ -28,12 +21,13 @@ static enum admin_follow_outcome outcome_of(struct admin_follow_site *site,
     if (status == TORC_OK)
         return ADMIN_FOLLOW_DONE;
     if (status == TORC_LOADING || status == TORC_CONDITION)
-        return note(site, ADMIN_FOLLOW_AGAIN, "another command has changed the cluster's settings");
+        return ADMIN_FAIL_AS(ADMIN_FOLLOW_AGAIN, site->trouble,
+                             "another command has changed the cluster's settings");
     site->limit = libtorc_reply_limit(reply);
     bool is_refused =
         status == TORC_INVALID || status == TORC_TOO_LARGE || status == TORC_UNSUPPORTED;
-    return note(site, is_refused ? ADMIN_FOLLOW_REFUSED : ADMIN_FOLLOW_AGAIN,
-                text[0] != '\0' ? text : torc_status_text(status));
+    return ADMIN_FAIL_AS(is_refused ? ADMIN_FOLLOW_REFUSED : ADMIN_FOLLOW_AGAIN, site->trouble,
+                         "%s", text[0] != '\0' ? text : torc_status_text(status));
 }
 
 void admin_follow_site_close(struct admin_follow_site *site)
@@ -61,10 +55,10 @@ static bool mark_change(struct admin_follow_site *site, const char *source, bool
     const struct admin_outcome outcome =
         admin_settings_send(site->view, admin_change_loading(change));
     if (outcome.status != TORC_OK) {
-        (void)note(site, ADMIN_FOLLOW_AGAIN, outcome.text);
+        ADMIN_STORE(site->trouble, "%s", outcome.text);
         return false;
     }
-    (void)note(site, ADMIN_FOLLOW_AGAIN, "another command has changed the cluster's settings");
+    ADMIN_STORE(site->trouble, "another command has changed the cluster's settings");
     return begins ? settings->version == change.settings_version + 1
                   : !admin_follow_is_marked(site->view);
 }
@@ -88,7 +82,7 @@ static bool handle_open(struct admin_follow_site *site)
     if (site->torc == NULL)
         site->torc = admin_handle_open(&site->view->map, true /* is_loader */, TIMEOUT_MS);
     if (site->torc == NULL)
-        (void)note(site, ADMIN_FOLLOW_AGAIN, "the cluster cannot be reached");
+        ADMIN_STORE(site->trouble, "the cluster cannot be reached");
     return site->torc != NULL;
 }
 
@@ -134,8 +128,9 @@ enum admin_follow_outcome admin_follow_site_read(struct admin_follow_site *site)
     site->swaps = libtorc_reply_swaps(reply);
     torc_reply_free(reply);
     if (!is_read)
-        return note(site, ADMIN_FOLLOW_STOPPED,
-                    "a later version of torc-admin has begun this import; use that version");
+        return ADMIN_FAIL_AS(
+            ADMIN_FOLLOW_STOPPED, site->trouble,
+            "a later version of torc-admin has begun this import; use that version");
     if (!is_absent)
         return ADMIN_FOLLOW_DONE;
     site->position = (struct admin_follow_position){.count = 0};

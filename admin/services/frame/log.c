@@ -14,10 +14,10 @@ enum {
 
 void admin_service_log(enum base_log_level level, const char *event, const char *format, ...)
 {
-    char plain[BASE_LOG_LINE_SIZE_MAX], quoted[QUOTED_SIZE];
+    char plain[BASE_LOG_LINE_SIZE_MAX];
     ADMIN_FORMAT(plain, format);
     char *text = admin_shown(plain);
-    base_log(level, event, "text=%s", base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
+    base_log(level, event, "text=%s", admin_quoted(base_bytes_text(text), QUOTED_SIZE).text);
     free(text);
 }
 

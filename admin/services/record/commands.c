@@ -91,10 +91,8 @@ static int record_preview(const struct recorder_order *order,
 /* Returns whether the archive has a longer retention than the order, and names that harm. */
 static bool shortening_warn(const struct recorder_order *order)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     struct admin_history_retention stored;
-    struct admin_objects *objects =
-        admin_objects_open(order->location, false /* may_create */, failure);
+    struct admin_objects *objects = admin_objects_try(order->location);
     bool shortens = objects != NULL && admin_history_retention_read(objects, &stored) &&
                     stored.keep_ms > order->keep_ms && order->keep_ms < admin_unix_ms();
     admin_objects_close(objects);

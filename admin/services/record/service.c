@@ -200,7 +200,6 @@ static int archive_read(struct service *service)
 
 static void retention_warn(struct service *service)
 {
-    char text[BASE_UNITS_SIZE];
     struct admin_history_retention stored = service->retention;
     if (!admin_history_retention_read(service->order->objects, &stored))
         return;
@@ -209,13 +208,13 @@ static void retention_warn(struct service *service)
         admin_service_log(BASE_LOG_WARN, "history_keep_unknown",
                           "the archive has points but no stored retention, so the recorder deletes "
                           "the points that are older than %s. --keep sets another time",
-                          base_spell_duration(ADMIN_HISTORY_KEEP_MS, text));
+                          admin_duration_word(ADMIN_HISTORY_KEEP_MS).text);
     if (stored.wish_ms != 0 && admin_history_retention_choose(&stored) != stored.wish_ms)
         admin_service_log(BASE_LOG_WARN, "history_keeps_longer",
                           "the archive keeps its points for %s, so the shorter --keep is ignored. "
                           "To delete older points, run the recorder once with --shorten-keep",
                           stored.keep_ms == UINT64_MAX ? "ever"
-                                                       : base_spell_duration(stored.keep_ms, text));
+                                                       : admin_duration_word(stored.keep_ms).text);
 }
 
 /* Returns when the other recorder has missed some points. If it was only slow, one of the two loses the next put. */

@@ -183,8 +183,8 @@ static int new_archive_check(struct handover *handover)
     struct admin_history_head head = {0};
     if (admin_site_name_archive(handover->new_archive, handover->new_name) != 0)
         return 2;
-    if (admin_is_dry_run && !admin_objects_could_write(handover->new_name, failure))
-        return admin_refuse("%s", failure);
+    if (admin_is_dry_run && !admin_objects_could_write(handover->new_name))
+        return admin_refuse("%s cannot be written: %s", handover->new_name, strerror(errno));
     if (admin_is_dry_run && !admin_objects_is_remote(handover->new_name) &&
         access(handover->new_name, F_OK) != 0)
         return 0; /* A dry run makes no directory. */

@@ -24,12 +24,7 @@
     _exit(admin_archive_delete(dir) ? 0 : 1);
 }
 
-static bool fail(const char *parent)
-{
-    return admin_fail_false(
-        "%s cannot take a temporary copy: %s. --temp-dir names another directory", parent,
-        strerror(errno));
-}
+#define NO_COPY "%s cannot take a temporary copy: %s. --temp-dir names another directory"
 
 bool admin_scratch_make(struct admin_scratch *scratch, const char *parent)
 {
@@ -38,14 +33,14 @@ bool admin_scratch_make(struct admin_scratch *scratch, const char *parent)
     if (snprintf(scratch->dir, sizeof(scratch->dir), "%s/torc-restore-XXXXXX", parent) >=
             PATH_MAX ||
         pipe2(fds, O_CLOEXEC) != 0)
-        return fail(parent);
+        return admin_fail_false(NO_COPY, parent, strerror(errno));
     fflush(NULL);
     bool is_made = mkdtemp(scratch->dir) != NULL;
     pid_t child = is_made ? fork() : -1;
     if (child == 0)
         child_run(scratch->dir, fds);
     if (child < 0) {
-        fail(parent);
+        admin_fail_false(NO_COPY, parent, strerror(errno));
         if (is_made)
             (void)rmdir(scratch->dir);
         close(fds[1]);

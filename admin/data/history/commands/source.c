@@ -67,8 +67,7 @@ void admin_history_source_close(struct admin_history_source *source)
 
 bool admin_history_source_exists(const char *location)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
-    struct admin_objects *objects = admin_objects_open(location, false /* may_create */, failure);
+    struct admin_objects *objects = admin_objects_try(location);
     uint64_t newest;
     if (objects == NULL)
         return false;

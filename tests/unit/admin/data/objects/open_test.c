@@ -33,11 +33,10 @@ Test(open, a_dry_run_foresees_whether_a_directory_can_be_made)
     char dir[SCRATCH_PATH_SIZE], failure[ADMIN_OBJECTS_FAILURE_SIZE];
     cr_assert(chdir(scratch_make(dir)) == 0);
     scratch_write(dir, "file", "text");
-    cr_assert(admin_objects_could_write(".", failure) &&
-              admin_objects_could_write("new/", failure) &&
-              admin_objects_could_write("s3://bucket/new", failure));
-    cr_assert_not(admin_objects_could_write("new/deeper", failure));
-    cr_assert_not(admin_objects_could_write("file", failure));
+    cr_assert(admin_objects_could_write(".") && admin_objects_could_write("new/") &&
+              admin_objects_could_write("s3://bucket/new"));
+    cr_assert_not(admin_objects_could_write("new/deeper"));
+    cr_assert_not(admin_objects_could_write("file"));
     cr_assert_str_eq(failure, "file cannot be written: Not a directory");
     scratch_remove(dir);
 }

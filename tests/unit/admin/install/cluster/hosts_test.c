@@ -12,7 +12,8 @@ Test(admin_hosts, a_host_comes_back_from_its_address)
     for (size_t i = 0; i < 3; i++) {
         cr_assert(admin_host_address(pairs[i][0], 7401, file.seeds[i]));
         cr_assert_str_eq(file.seeds[i], pairs[i][1]);
-        cr_assert_eq(admin_host_of(file.seeds[i], host), 7401);
+        net_address_host(file.seeds[i], host);
+        cr_assert_eq(net_address_port(file.seeds[i]), 7401);
         cr_assert_str_eq(host, pairs[i][0]);
     }
     cr_assert_eq(admin_host_port(&file, "DB-1.example.org"), 7401);

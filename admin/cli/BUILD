@@ -1,10 +1,13 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# Texts as values. It does no I/O, so the simulator links it too.
+# Texts as values, and arrays. It does no I/O, so the simulator links it too.
 cc_library(
     name = "text",
     srcs = ["text.c"],
-    hdrs = ["text.h"],
+    hdrs = [
+        "array.h",
+        "text.h",
+    ],
     visibility = ["//admin:__subpackages__"],
     deps = ["//lib/base"],
 )
@@ -13,6 +16,7 @@ cc_library(
     name = "directory",
     hdrs = ["directory.h"],
     visibility = ["//admin:__subpackages__"],
+    deps = [":text"],
 )
 
 # The command line, questions to the operator, messages and JSON.
@@ -25,6 +29,7 @@ cc_library(
     hdrs = glob(
         ["*.h"],
         exclude = [
+            "array.h",
             "directory.h",
             "text.h",
         ],

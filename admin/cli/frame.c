@@ -64,10 +64,9 @@ void admin_frame_help_print(void)
                                             : ", ",
                        kind->help);
     }
-    admin_text_add(&text,
-                   ". It then warns first, and needs a yes: it asks on a terminal, and a script "
-                   "must give --yes. With --dry-run, --json has the warnings in harms[] (kind, "
-                   "text).");
+    admin_text_add(
+        &text, ". It then warns first, and needs a yes: it asks on a terminal, and a script must "
+               "give --yes. With --dry-run, --json has the warnings in harms[] (kind, text).");
     putchar('\n');
     base_program_print_text(stdout, text.text, 0 /* column */, 0 /* indent */);
 }

@@ -9,9 +9,8 @@ static_assert(ATOMIC_BOOL_LOCK_FREE == 2, "a signal handler must not take a lock
 static atomic_bool is_interrupted;
 static bool catches_hangup;
 
-static void on_signal(int number)
+static void on_signal(int)
 {
-    (void)number;
     is_interrupted = true;
 }
 

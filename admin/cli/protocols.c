@@ -62,11 +62,10 @@ int admin_protocol_options(const struct admin_protocol_options *given,
     if (given->commit != NULL && !admin_commit_find(given->commit, &protocols.commit))
         return admin_refuse("--commit is '%s'; it must be 2pc or 3pc", given->commit);
     if (protocols.commit == CLUSTER_COMMIT_THREE_PHASE && !given->experimental)
-        return admin_refuse(
-            "--commit 3pc needs --experimental. Three-phase commit is unsafe under network "
-            "partitions: one shard may commit a transaction that another aborts. It also costs an "
-            "extra round, and gains nothing on shards that are replicated. Leave --commit out to "
-            "get two-phase commit");
+        return admin_refuse("--commit 3pc needs --experimental. Three-phase commit is unsafe under "
+                            "network partitions: one shard may commit a transaction that another "
+                            "aborts. It also costs an extra round, and gains nothing on shards "
+                            "that are replicated. Leave --commit out to get two-phase commit");
     *ret_protocols = protocols;
     return 0;
 }

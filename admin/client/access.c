@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/wait.h"
 #include "admin/client/messages.h"
-#include "lib/access/change.h"
 #include "lib/access/codec.h"
 #include "admin/cli/report.h"
 #include "lib/base/assert.h"
@@ -47,7 +47,7 @@ static void survey_node(struct admin_caller *caller, size_t index, void *context
                                        reply->stored_version,
                                        reply->has_key,
                                        reply->checks_keys,
-                                       calloc(reply->n_keyless + 1, sizeof(*node->keyless)),
+                                       admin_array(reply->n_keyless + 1, sizeof(*node->keyless)),
                                        reply->n_keyless,
                                        node->reply};
     TORC_ASSERT(node->keyless != NULL);

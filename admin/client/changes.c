@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
@@ -136,16 +137,9 @@ int admin_outcome_check(struct admin_outcome outcome)
 
 /* ---- Making ---- */
 
-static void *array_new(size_t count, size_t item_size)
-{
-    void *array = calloc(count + 1, item_size);
-    TORC_ASSERT(array != NULL);
-    return array;
-}
-
 struct admin_change admin_change_of(const Torc__Wire__Place *place)
 {
-    uint8_t *bytes = array_new(torc__wire__place__get_packed_size(place), 1);
+    uint8_t *bytes = admin_array(torc__wire__place__get_packed_size(place), 1);
     const size_t size = torc__wire__place__pack(place, bytes);
     const struct admin_change change = {.message = torc__wire__place__unpack(NULL, size, bytes)};
     TORC_ASSERT(change.message != NULL);
@@ -351,15 +345,15 @@ struct admin_change admin_change_access(const struct admin_access_edit *edit)
     struct {
         Torc__Wire__AccessKey key;
         Torc__Wire__AccessUser user;
-    } *items = array_new(base_max(edit->add_count, edit->set_count), sizeof(*items));
+    } *items = admin_array(base_max(edit->add_count, edit->set_count), sizeof(*items));
     Torc__Wire__ChangeAccess message = ADMIN_MESSAGE(
         ChangeAccess, change_access, .version = edit->version,
         .deletes_all_users = edit->deletes_all_users, .n_revoke_keys = edit->revoke_count,
         .revoke_keys = (char **)edit->revoke_names, .n_add_keys = edit->add_count,
-        .add_keys = array_new(edit->add_count, sizeof(void *)), .n_set_users = edit->set_count,
-        .set_users = array_new(edit->set_count, sizeof(void *)),
+        .add_keys = admin_array(edit->add_count, sizeof(void *)), .n_set_users = edit->set_count,
+        .set_users = admin_array(edit->set_count, sizeof(void *)),
         .n_delete_users = edit->delete_count,
-        .delete_users = array_new(edit->delete_count, sizeof(ProtobufCBinaryData)));
+        .delete_users = admin_array(edit->delete_count, sizeof(ProtobufCBinaryData)));
     for (size_t i = 0; i < edit->add_count; i++)
         *(message.add_keys[i] = &items[i].key) = access_key_message(&edit->add_keys[i]);
     for (size_t i = 0; i < edit->set_count; i++)

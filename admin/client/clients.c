@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/json.h"
 #include "admin/cli/text.h"
-#include "lib/base/assert.h"
 
 static const struct {
     const char *field, *word;
@@ -31,9 +31,9 @@ struct admin_client_source *admin_client_sources(const struct admin_status *stat
                                                  const struct admin_routers *routers,
                                                  size_t *ret_count)
 {
-    struct admin_client_source *list = calloc(routers->count + status->count + 1, sizeof(*list));
+    struct admin_client_source *list =
+        admin_array(routers->count + status->count + 1, sizeof(*list));
     size_t count = 0;
-    TORC_ASSERT(list != NULL);
     for (size_t i = 0; i < routers->count; i++) {
         const struct admin_router *router = &routers->list[i];
         if (report_of(router) != NULL)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/text.h"
 #include "admin/client/map.h"
 #include "lib/base/assert.h"
@@ -10,8 +11,7 @@
 /* The list has a spare element, which takes the vnodes of an owner that the map lacks. */
 static struct admin_figure *list_new(size_t count)
 {
-    struct admin_figure *list = calloc(count + 1, sizeof(*list));
-    TORC_ASSERT(list != NULL);
+    struct admin_figure *list = admin_array(count + 1, sizeof(*list));
     return list;
 }
 

@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/json.h"
 #include "admin/client/messages.h"
-#include "lib/base/assert.h"
 
 struct row {                       /* A key or a shard. The rates are operations a second. */
     uint64_t id;                   /* The hash of the key, or the shard. */
@@ -120,8 +120,8 @@ json_t *admin_hot_merge(const struct admin_status *status, const Torc__Wire__Hot
     size_t capacity = 1, key_count = 0, shard_count = 0;
     for (size_t i = 0; i < answer_count; i++)
         capacity += answers[i]->n_keys + answers[i]->n_groups;
-    struct row *keys = calloc(capacity, sizeof(*keys)), *shards = calloc(capacity, sizeof(*shards));
-    TORC_ASSERT(keys != NULL && shards != NULL);
+    struct row *keys = admin_array(capacity, sizeof(*keys)),
+               *shards = admin_array(capacity, sizeof(*shards));
     for (size_t i = 0; i < answer_count; i++) {
         const Torc__Wire__Hot *answer = answers[i];
         for (size_t j = 0; j < answer->n_keys; j++) {

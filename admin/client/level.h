@@ -7,8 +7,6 @@
 #ifndef TORC_ADMIN_CLIENT_LEVEL_H
 #define TORC_ADMIN_CLIENT_LEVEL_H
 
-#include <stdint.h>
-
 #include "lib/base/version.h"
 #include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/map.h"

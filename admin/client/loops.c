@@ -85,9 +85,8 @@ struct admin_text admin_loop_node_remedy(const struct admin_status *status,
                           map->node_count + 1 - map->group_count);
     size_t present = report->port_count, members = members_on(map, report->host);
     if (present == 0) /* torc-setup always writes host_ports. */
-        return admin_text(
-            "unless `torc-admin hot` shows a hot key, start another node on its machine, and "
-            "run `torc-admin grow ADDRESS`");
+        return admin_text("unless `torc-admin hot` shows a hot key, start another node on its "
+                          "machine, and run `torc-admin grow ADDRESS`");
     size_t most =
         base_min(ADMIN_SETUP_NODES_MAX, present + CLUSTER_MAP_NODES_MAX - map->node_count);
     if (members > 0 && members < present)
@@ -115,16 +114,14 @@ struct admin_text admin_loop_router_remedy(const struct admin_routers *routers,
             continue;
         if (other->report->paced_ms == 0 &&
             other->report->commands_per_s <= report->commands_per_s / 2)
-            return admin_text(
-                "another router on its port has little to do, so let the clients reconnect, or "
-                "open more connections");
+            return admin_text("another router on its port has little to do, so let the clients "
+                              "reconnect, or open more connections");
         present++;
     }
     /* torc-setup always lets its routers share their port. */
     if (!report->shares_port || present >= ADMIN_SETUP_ROUTERS_MAX)
-        return admin_text(
-            "start another `torc-router` on its machine, and spread the connections over the "
-            "routers");
+        return admin_text("start another `torc-router` on its machine, and spread the connections "
+                          "over the routers");
     return admin_text("run `torc-setup --routers %zu <INVITE` on its machine, and let the clients "
                       "reconnect, with several connections for each router",
                       wanted_count(present, report->idle_cpus, ADMIN_SETUP_ROUTERS_MAX));

@@ -8,7 +8,6 @@
 #include "admin/cli/text.h"
 #include "admin/client/routers.h"
 #include "admin/client/status.h"
-#include "ring/cluster/map.h"
 
 /* The most processes that torc-setup runs on one machine. */
 enum { ADMIN_SETUP_NODES_MAX = 64, ADMIN_SETUP_ROUTERS_MAX = 16 };

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/json.h"
 #include "admin/client/call.h"
 #include "admin/client/map.h"
-#include "lib/base/assert.h"
 #include "lib/net/address.h"
 
 bool admin_machines_is_stray(const struct admin_status *status,
@@ -130,14 +130,12 @@ void admin_machines_find(const struct admin_status *status, struct admin_machine
     *machines = (struct admin_machines){.status = status};
     admin_routers_join(status, &machines->routers);
     const size_t routers = machines->routers.count, room = status->count + routers + 1;
-    struct search *search = calloc(1, sizeof(*search));
-    struct draft *drafts = calloc(room, sizeof(*drafts));
-    struct draft **of_router = calloc(room, sizeof(struct draft *));
-    size_t *sorted = calloc(room, sizeof(*sorted));
-    machines->list = calloc(room, sizeof(*machines->list));
-    machines->of_router = calloc(room, sizeof(const struct admin_machine *));
-    TORC_ASSERT(search != NULL && drafts != NULL && of_router != NULL && sorted != NULL);
-    TORC_ASSERT(machines->list != NULL && machines->of_router != NULL);
+    struct search *search = admin_array(1, sizeof(*search));
+    struct draft *drafts = admin_array(room, sizeof(*drafts));
+    struct draft **of_router = admin_array(room, sizeof(struct draft *));
+    size_t *sorted = admin_array(room, sizeof(*sorted));
+    machines->list = admin_array(room, sizeof(*machines->list));
+    machines->of_router = admin_array(room, sizeof(const struct admin_machine *));
     search->status = status;
     search->drafts = drafts;
     for (size_t i = 0; i < status->count; i++) {

@@ -1,6 +1,5 @@
 #include "admin/client/reports.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/text.h"

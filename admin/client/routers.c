@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/json.h"
 #include "admin/cli/text.h"
 #include "admin/client/target.h"
-#include "lib/base/assert.h"
 #include "lib/net/address.h"
 
 /* Nodes may know different routers, so the joined list may be longer than a node's. */
@@ -142,8 +142,7 @@ void admin_routers_join(const struct admin_status *status, struct admin_routers 
     for (size_t i = 0; i < status->count; i++)
         rows += table_of(&status->nodes[i]) == NULL ? 0 : table_of(&status->nodes[i])->count;
     struct admin_routers routers = {.refused_peer = ""};
-    routers.list = calloc((rows < LIST_MAX ? rows : LIST_MAX) + 1, sizeof(*routers.list));
-    TORC_ASSERT(routers.list != NULL);
+    routers.list = admin_array((rows < LIST_MAX ? rows : LIST_MAX) + 1, sizeof(*routers.list));
     for (size_t i = 0; i < status->count; i++) {
         if (table_of(&status->nodes[i]) != NULL)
             table_join(&routers, table_of(&status->nodes[i]));

@@ -1,12 +1,11 @@
 #include "admin/client/services.h"
 
-#include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/text.h"
 #include "admin/client/messages.h"
 #include "admin/client/requests.h"
-#include "lib/base/assert.h"
 
 enum { REPORT_TIMEOUT_MS = 300, CALLERS_TIMEOUT_MS = 2000 };
 
@@ -45,11 +44,10 @@ struct admin_node_callers admin_node_callers_ask(struct admin_caller *caller, co
     if (admin_caller_ask_diagnostics(caller, address, true /* wants_callers */, CALLERS_TIMEOUT_MS,
                                      &answer) != TORC_OK)
         return (struct admin_node_callers){0};
-    struct admin_node_callers callers = {.has_answer = true,
-                                         .is_known = answer->knows_callers,
-                                         .list =
-                                             calloc(answer->n_callers + 1, sizeof(*callers.list))};
-    TORC_ASSERT(callers.list != NULL);
+    struct admin_node_callers callers = {
+        .has_answer = true,
+        .is_known = answer->knows_callers,
+        .list = admin_array(answer->n_callers + 1, sizeof(*callers.list))};
     for (size_t i = 0; i < answer->n_callers; i++) {
         const Torc__Wire__KeyedCaller *told = answer->callers[i];
         char copy[WIRE_ROUTER_TEXT_SIZE];

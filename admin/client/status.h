@@ -7,7 +7,6 @@
 
 #include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
 
 #include "admin/cli/text.h"
 #include "admin/client/births.h"

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/json.h"
 #include "admin/client/messages.h"
-#include "lib/base/assert.h"
 #include "lib/base/key.h"
 
 const char *admin_txn_ask(struct admin_caller *caller, const struct admin_status *status,
@@ -159,8 +159,7 @@ json_t *admin_txn_join(const struct admin_txn_answer *answers, size_t count)
             add_coordinated(&join, answers[i].txns->coordinated[k]);
     }
     size_t txn_count = 0;
-    json_t **sorted = calloc(json_object_size(join.by_id) + 1, sizeof(json_t *));
-    TORC_ASSERT(sorted != NULL);
+    json_t **sorted = admin_array(json_object_size(join.by_id) + 1, sizeof(json_t *));
     for (void *at = json_object_iter(join.by_id); at != NULL;
          at = json_object_iter_next(join.by_id, at))
         sorted[txn_count++] = json_object_iter_value(at);

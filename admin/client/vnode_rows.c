@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/array.h"
 #include "admin/client/messages.h"
-#include "lib/base/assert.h"
 #include "ring/token.h"
 
 enum { TIMEOUT_MS = 5000 };
@@ -21,8 +21,7 @@ static const char *rows_read(struct admin_vnode_page *page, const struct admin_v
     const Torc__Wire__VnodeRows *from = page->message->vnode_rows;
     if (from == NULL)
         return "it cannot read the vnode now, or runs a version that does not tell its rows";
-    page->rows = calloc(from->n_rows + 1, sizeof(*page->rows));
-    TORC_ASSERT(page->rows != NULL);
+    page->rows = admin_array(from->n_rows + 1, sizeof(*page->rows));
     for (page->count = 0; page->count < from->n_rows; last = &page->rows[page->count++]) {
         const Torc__Wire__VnodeRow *row = from->rows[page->count];
         page->rows[page->count] = (struct admin_vnode_row){

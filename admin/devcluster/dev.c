@@ -1,7 +1,6 @@
 #include "admin/devcluster/dev.h"
 
 #include <jansson.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -149,10 +148,9 @@ int admin_dev_restart_main(int argc, char **argv)
     char reason[ADMIN_CONTROL_TEXT_SIZE];
     size_t index = admin_dev_find(&dev, argv[1]);
     if (index == SIZE_MAX)
-        return admin_refuse("there is no process '%s' in %s; the nodes are s1 to s%u, the router "
-                            "is r1%s",
-                            argv[1], dev.dir, dev.node_count,
-                            dev.history ? ", the recorder is h1" : "");
+        return admin_refuse(
+            "there is no process '%s' in %s; the nodes are s1 to s%u, the router is r1%s", argv[1],
+            dev.dir, dev.node_count, dev.history ? ", the recorder is h1" : "");
     struct admin_text request = admin_text("restart %s", argv[1]);
     code = admin_keys_load(dev.dir);
     if (code == 0 && !admin_dev_is_recorder(&dev, index))

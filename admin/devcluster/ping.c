@@ -8,7 +8,6 @@
 
 #include "admin/cli/text.h"
 #include "lib/base/slice.h"
-#include "lib/base/status.h"
 
 /* Reads the first line of the reply. False: none has come. */
 static bool ask(int fd, const char *command, struct admin_text *ret_reply)

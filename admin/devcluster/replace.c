@@ -137,11 +137,10 @@ static int ask(struct replacement *job)
         return 1;
     if (access(admin_dev_path(&job->dev, job->index, "").text, F_OK) ==
         0) /* Otherwise the node has lost its replicas already. */
-        admin_harm(
-            ADMIN_ENDS_PROTECTION,
-            "%s becomes the empty node %u, and its shards have one replica less until the other "
-            "nodes have filled it. Its old data is then deleted.",
-            job->name, job->new_id);
+        admin_harm(ADMIN_ENDS_PROTECTION,
+                   "%s becomes the empty node %u, and its shards have one replica less until the "
+                   "other nodes have filled it. Its old data is then deleted.",
+                   job->name, job->new_id);
     admin_json_plan(ADMIN_JSON("process", job->name, "node_then", job->new_id));
     return !admin_agree("Replace the node?");
 }

@@ -11,7 +11,6 @@
 #define TORC_ADMIN_DEVCLUSTER_SUPERVISOR_H
 
 #include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <sys/types.h>
 

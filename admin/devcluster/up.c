@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/interrupt.h"
 #include "admin/cli/report.h"
 #include "admin/client/keys.h"
@@ -437,10 +438,9 @@ static void hints_print(const struct up *up)
 {
     unsigned port = up->dev.port;
     const struct size size = size_now(up);
-    printf(
-        "\ntorc runs: %u nodes, %u shards of %u replicas, Redis clients at 127.0.0.1:%u, data in "
-        "%s\n",
-        size.nodes, size.shards, admin_dev_replica_count(&up->dev), port, up->dev.dir);
+    printf("\ntorc runs: %u nodes, %u shards of %u replicas, Redis clients at 127.0.0.1:%u, data "
+           "in %s\n",
+           size.nodes, size.shards, admin_dev_replica_count(&up->dev), port, up->dev.dir);
     if (up->cluster_port != 0)
         printf("cluster and Sentinel clients connect to 127.0.0.1:%u\n",
                (unsigned)up->cluster_port);
@@ -559,7 +559,7 @@ static bool runs_already(const struct up *up)
     static struct admin_dev dev;
     struct admin_run run;
     /* Only the normal start reports a directory that is no cluster's. */
-    if (access(admin_path(up->dir, "run.json").text, F_OK) != 0)
+    if (!admin_has_file(up->dir, "run.json"))
         return false;
     if (admin_dev_load(up->dir, &dev) != ADMIN_DEV_FOUND || dev.phase != ADMIN_DEV_READY)
         return false;
@@ -679,9 +679,7 @@ int admin_dev_up_main(int argc, char **argv)
         ADMIN_FLAG_OPTION("--no-load", "load nothing, and do not look at what was loaded",
                           &up.no_load),
         ADMIN_TEXTS_OPTION("--set", "NAME=VALUE",
-                           "a setting of torc-shard or torc-router, for "
-                           "this start",
-                           &up.sets),
+                           "a setting of torc-shard or torc-router, for this start", &up.sets),
         ADMIN_FLAG_OPTION("--respawn", "restart a process that exits", &up.respawn),
         ADMIN_FLAG_OPTION("--keep-level",
                           "leave data of the previous release so that it can start on it again",

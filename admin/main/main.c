@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
@@ -14,7 +15,6 @@
 #include "admin/client/keys.h"
 #include "admin/client/target.h"
 #include "admin/main/main_int.h"
-#include "lib/base/assert.h"
 #include "lib/base/program.h"
 
 static char dir_option[] = "--dir", help_option[] = "--help";
@@ -58,8 +58,7 @@ static int command_run(int argc, char **argv, char *dev_dir)
             command->words);
     if (strcmp(argv[leading], "dev") == 0) /* The variables name another cluster. */
         admin_keys_ignore_environment();
-    char **arguments = calloc((size_t)argc + 3, sizeof(char *));
-    TORC_ASSERT(arguments != NULL);
+    char **arguments = admin_array((size_t)argc + 3, sizeof(char *));
     arguments[count++] = argv[rest - 1];
     if (dev_dir != NULL) {
         arguments[count++] = dir_option;

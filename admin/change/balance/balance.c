@@ -12,7 +12,6 @@
 #include "admin/inspect/status/balancer.h"
 #include "ring/balancer/moves.h"
 #include "ring/balancer/settings.h"
-#include "ring/cluster/balancing_codec.h"
 
 enum { DECISIONS_SHOWN = 10 };
 
@@ -222,11 +221,10 @@ int admin_balance_main(int argc, char **argv)
         {"--after", ADMIN_OPTION_DURATION, "DURATION",
          "an imbalance must have lasted so long (30m)", &wish->after_ms, BASE_SECOND_MS,
          7 * BASE_DAY_MS},
-        ADMIN_TEXT_OPTION(
-            "--throttle", "RATE",
-            "as that of `rebalance`, but only for automatic moves: auto, gentle, off, or bytes per "
-            "second and shard, such as 20MiB (auto)",
-            &wish->throttle),
+        ADMIN_TEXT_OPTION("--throttle", "RATE",
+                          "as that of `rebalance`, but only for automatic moves: auto, gentle, "
+                          "off, or bytes per second and shard, such as 20MiB (auto)",
+                          &wish->throttle),
         ADMIN_TEXT_OPTION(
             "--window", "FROM-TO",
             "moves begin only in this time of the day, in UTC, such as 22:00-06:00 (always)",

@@ -115,10 +115,9 @@ static int make_changes(struct admin_resize *run, struct order_changes *changes)
         if (added == NULL)
             return admin_fail("%s", outcome.text);
         if (added->added_by != run->order.wish.command)
-            return admin_fail(
-                "another command has added shard %u meanwhile; `torc-admin shard list` "
-                "shows what is there",
-                added->id);
+            return admin_fail("another command has added shard %u meanwhile; `torc-admin shard "
+                              "list` shows what is there",
+                              added->id);
     }
     run->order = after;
     return 0;

@@ -1,7 +1,6 @@
 /*
  * Shows the plan of an order for nodes, for people and for programs.
  */
-#include <string.h>
 
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"

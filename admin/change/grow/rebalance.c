@@ -96,8 +96,7 @@ static const char *cost_text(uint64_t bytes_max)
 {
     if (bytes_max == MOVE_PACE_AUTO)
         return "Clients that keep the machines busy\nlose a third to over half of their "
-               "throughput. "
-               "The times hold for the present load.";
+               "throughput. The times hold for the present load.";
     if (bytes_max == MOVE_PACE_UNLIMITED)
         return "Without a throttle, requests can take\nseveral times as long. The times hold for "
                "the present load.";

@@ -104,11 +104,10 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
                                          "it. The map gets it after `torc-admin upgrade`.");
     if (!is_in_map(caller, node) && !map_can_change(&order->view))
         return admin_order_report(
-            order,
-            "The nodes that answer have stored the address, and use it. The map gets it when "
-            "most nodes of shard 0 reach each other, and no other node has this address "
-            "there. Run this command for each other node that has moved, with the new "
-            "addresses of all nodes in --nodes.");
+            order, "The nodes that answer have stored the address, and use it. The map gets it "
+                   "when most nodes of shard 0 reach each other, and no other node has this "
+                   "address there. Run this command for each other node that has moved, with the "
+                   "new addresses of all nodes in --nodes.");
     struct admin_wait wait = admin_wait_for(order->patience_ms, PAUSE_MS);
     while (!is_in_map(caller, node)) {
         if (!admin_wait_next(&wait)) {

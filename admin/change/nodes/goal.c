@@ -1,6 +1,5 @@
 #include "admin/change/nodes/goal.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "admin/cli/text.h"
@@ -94,18 +93,16 @@ static bool lacks_node(const struct admin_view *view, const struct cluster_sprea
     enum cluster_obstacle obstacle =
         cluster_repair_obstacle(spread, view->liveness, group, leaving);
     if (obstacle == CLUSTER_NO_PLACE)
-        return block(
-            rest,
-            "on each free node, the replica of shard %u from node %u would be one too many "
-            "for its host or zone. Start the nodes that are down, add one, or run "
-            "`torc-admin replica replace %u %u --to NODE --force`",
-            group->id, leaver, group->id, leaver);
+        return block(rest,
+                     "on each free node, the replica of shard %u from node %u would be one too "
+                     "many for its host or zone. Start the nodes that are down, add one, or run "
+                     "`torc-admin replica replace %u %u --to NODE --force`",
+                     group->id, leaver, group->id, leaver);
     return obstacle == CLUSTER_NO_NODE &&
            block(rest,
                  "no node can take the replica of shard %u from node %u: each other one has a "
-                 "replica "
-                 "of it already, does not answer, is full or is drained. `torc-admin node add "
-                 "ADDRESS` adds a node",
+                 "replica of it already, does not answer, is full or is drained. `torc-admin node "
+                 "add ADDRESS` adds a node",
                  group->id, leaver);
 }
 

@@ -110,8 +110,7 @@ int admin_leader_balance_main(int argc, char **argv)
         "Spreads the leaders of the shards evenly over the nodes, at once. No data moves.\n"
         "By vnodes it counts leaders. Nodes do that by themselves too, but not while a node is "
         "down.\n"
-        "By size or load it weighs them, and the nodes keep to the result until the next "
-        "balance.\n"
+        "By size or load it weighs them, and the nodes keep to the result until the next balance.\n"
         "If a zone is preferred, its nodes lead all shards that they can.\n" LEADER_HELP
             ADMIN_FACTS_FIELDS_HELP,
         "  torc-admin leader balance --nodes tcp://10.0.0.1:7380\n"
@@ -152,9 +151,8 @@ static int prefer(struct admin_view *view, char *zone, FILE *out)
     admin_view_refresh(view);
     if (strcmp(view->map.preferred_zone, zone) == 0)
         return 0;
-    return admin_fail(
-        "the nodes that answer do not have that in their maps, so no leader has moved. "
-        "`torc-admin leader balance` moves them");
+    return admin_fail("the nodes that answer do not have that in their maps, so no leader has "
+                      "moved. `torc-admin leader balance` moves them");
 }
 
 int admin_leader_prefer_main(int argc, char **argv)

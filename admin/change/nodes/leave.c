@@ -93,8 +93,7 @@ int admin_node_drain_main(int argc, char **argv)
         "--cancel", "end the drain; replicas that are on their way continue", NULL);
     static const struct admin_usage usage = {
         "torc-admin node drain NODE [--cancel] [OPTIONS]",
-        "Moves all leaders and replicas of NODE to other nodes. Each replica leaves only when "
-        "its\n"
+        "Moves all leaders and replicas of NODE to other nodes. Each replica leaves only when its\n"
         "replacement votes. The node stays in the cluster, and gets no new ones. A restart needs "
         "no\n"
         "drain: a node hands its leaders over when it gets SIGTERM.\n" ADMIN_NODE_HELP

@@ -1,10 +1,8 @@
 /* The command `node list`. */
-#include <inttypes.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/text.h"
 #include "admin/cli/table.h"
-#include "admin/client/members.h"
 #include "admin/client/view.h"
 #include "admin/change/nodes/commands.h"
 

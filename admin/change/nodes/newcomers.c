@@ -4,7 +4,6 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/numbers.h"
-#include "admin/client/status.h"
 #include "admin/client/target.h"
 
 bool admin_newcomer_may_replace(const struct cluster_order *leavers,

@@ -96,12 +96,11 @@ static int remaining_check(struct admin_view *view, const struct cluster_map_gro
         }
         usable -= verdict == DAMAGED || verdict == ABSENT;
         if (damaged_node != 0 && usable <= count / 2)
-            return admin_fail(
-                "nothing was changed, because shard %u would have no majority without its replica "
-                "on node %u: node %u %s. It is rebuilt by itself from the other replicas, unless "
-                "replace_after is 0; `torc-admin status` shows how far that is. Then run this "
-                "command again",
-                id, node, damaged_node, damage);
+            return admin_fail("nothing was changed, because shard %u would have no majority "
+                              "without its replica on node %u: node %u %s. It is rebuilt by itself "
+                              "from the other replicas, unless replace_after is 0; `torc-admin "
+                              "status` shows how far that is. Then run this command again",
+                              id, node, damaged_node, damage);
     }
     return 0;
 }
@@ -121,10 +120,9 @@ static int check_rule(const struct admin_order *order, const struct cluster_map_
         cluster_spread_judge(&spread, &set, from_at, to_at) != CLUSTER_SPREAD_BREAKS)
         return 0;
     if (!order->flag)
-        return admin_fail(
-            "shard %u would have too many replicas on the host or in the zone of node "
-            "%u. Choose another node with --to, or add --force",
-            group->id, to->id);
+        return admin_fail("shard %u would have too many replicas on the host or in the zone of "
+                          "node %u. Choose another node with --to, or add --force",
+                          group->id, to->id);
     admin_harm(ADMIN_ENDS_PROTECTION,
                "Shard %u then has too many replicas on the host or in the zone of node %u.",
                group->id, to->id);
@@ -184,11 +182,10 @@ static int replace(struct admin_order *order)
         check_rule(order, group, from, to) != 0)
         return 1;
     if (to == from)
-        admin_harm(
-            ADMIN_ENDS_PROTECTION,
-            "Node %u deletes its replica of shard %u, and copies it again. The shard has one "
-            "voter less until then.",
-            from->id, group->id);
+        admin_harm(ADMIN_ENDS_PROTECTION,
+                   "Node %u deletes its replica of shard %u, and copies it again. The shard has "
+                   "one voter less until then.",
+                   from->id, group->id);
     else
         fprintf(admin_out(), "The replica of shard %u moves from node %u to node %u.\n", group->id,
                 from->id, to->id);

@@ -11,7 +11,6 @@
 #include "admin/client/pacing.h"
 #include "admin/change/rebalance/move_list.h"
 #include "admin/client/view.h"
-#include "lib/base/log.h"
 #include "ring/token.h"
 
 enum { KEY_SIZE_MAX = 4096 };

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "admin/change/rebalance/plan.h"
-#include "lib/base/assert.h"
+#include "admin/cli/array.h"
 
 enum {
     KEY_BYTES = 512, /* Beside its own bytes, a key is as much work as so many. */
@@ -42,8 +42,7 @@ static double larger(double a, double b)
  * decides. */
 static double full_speed_ms(const struct admin_plan *plan, bool is_shared)
 {
-    double *nodes_ms = calloc(plan->node_count + 1, sizeof(*nodes_ms)), longest = 0;
-    TORC_ASSERT(nodes_ms != NULL);
+    double *nodes_ms = admin_array(plan->node_count + 1, sizeof(*nodes_ms)), longest = 0;
     for (size_t i = 0; i < plan->shard_count; i++) {
         const struct admin_plan_shard *shard = &plan->shards[i];
         double getting_ms = work_ms(&plan->speed, shard->got, shard->gets, is_shared);

@@ -1,7 +1,5 @@
 #include "admin/change/rebalance/measure.h"
 
-#include <string.h>
-
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/size.h"

@@ -1,14 +1,12 @@
 #include "admin/change/rebalance/move_compare.h"
 
 #include <jansson.h>
-#include <string.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
 #include "admin/change/rebalance/moves.h"
 #include "admin/client/view.h"
-#include "lib/base/log.h"
 
 enum { LISTED_MAX = 1000 };
 

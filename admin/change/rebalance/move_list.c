@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/decision.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
@@ -67,7 +68,7 @@ static int pair_compare(const void *a, const void *b)
 /* Prints how many vnodes wait without an obstacle, for each pair of shards. */
 static void waiting_print(const struct admin_moves *moves, FILE *out)
 {
-    struct admin_move *waiting = calloc(moves->count, sizeof(*waiting));
+    struct admin_move *waiting = admin_array(moves->count, sizeof(*waiting));
     size_t count = 0;
     for (uint32_t v = 0; waiting != NULL && v < moves->count; v++) {
         if (moves->items[v].step == ADMIN_MOVE_WAITS && moves->items[v].obstacle == NULL)

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/report.h"
 #include "admin/client/map.h"
 #include "ring/balancer/moves.h"
-#include "lib/base/assert.h"
 
 enum { STATE_RECEIVING = 1, STATE_SEALED = 3, STATE_LEAVING }; /* enum move_state. */
 
@@ -93,8 +93,7 @@ void admin_moves_read(const struct admin_status *status, struct admin_moves *ret
     const struct cluster_map *map = status->map;
     *ret_moves =
         (struct admin_moves){.map_version = map->version, .count = admin_map_vnode_count(map)};
-    ret_moves->items = calloc(admin_map_vnode_count(map), sizeof(*ret_moves->items));
-    TORC_ASSERT(ret_moves->items != NULL);
+    ret_moves->items = admin_array(admin_map_vnode_count(map), sizeof(*ret_moves->items));
     for (uint32_t v = 0; v < ret_moves->count; v++) {
         uint32_t from = map->owners[v], to = map->targets[v];
         ret_moves->items[v] = (struct admin_move){
@@ -202,9 +201,8 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
     char shards[ADMIN_REASON_SIZE / 2] = "";
     size_t count = 0;
     if (admin_moves_may_be_missing(status))
-        reason_add(reasons,
-                   "shard 0 (which keeps the cluster map) has no leader, so nobody takes note of "
-                   "what has moved; `torc-admin status` says what is wrong");
+        reason_add(reasons, "shard 0 (which keeps the cluster map) has no leader, so nobody takes "
+                            "note of what has moved; `torc-admin status` says what is wrong");
     for (size_t i = 0; i < status->map->group_count; i++) {
         uint32_t group = status->map->groups[i].id;
         if (group == 0 || admin_status_is_led(status, group))
@@ -243,18 +241,16 @@ static void disks_add(const struct admin_status *status, const struct admin_move
         if ((!report->disk_full && missing == 0) || !node_gets(report, moves, only))
             continue;
         if (!report->disk_full)
-            reason_add(
-                reasons,
-                "at least %s of room are missing on the disk of node %u, and shards with a replica "
-                "there take no more vnodes; make room on it",
-                admin_bytes(missing).text, report->node);
+            reason_add(reasons,
+                       "at least %s of room are missing on the disk of node %u, and shards with a "
+                       "replica there take no more vnodes; make room on it",
+                       admin_bytes(missing).text, report->node);
         else
-            reason_add(
-                reasons,
-                "the disk of node %u is full (%s free, %s needed), and shards with a replica "
-                "there take no more vnodes; make room on it",
-                report->node, admin_bytes(report->disk_free_bytes).text,
-                admin_bytes(report->disk_needed_bytes).text);
+            reason_add(reasons,
+                       "the disk of node %u is full (%s free, %s needed), and shards with a "
+                       "replica there take no more vnodes; make room on it",
+                       report->node, admin_bytes(report->disk_free_bytes).text,
+                       admin_bytes(report->disk_needed_bytes).text);
     }
 }
 
@@ -287,9 +283,8 @@ void admin_moves_explain(const struct admin_status *status, const struct admin_m
     disks_add(status, moves, NULL /* only */, ret_reasons);
     obstacles_add(moves, 0 /* any shard */, ret_reasons);
     if (ret_reasons->count == 0)
-        reason_add(ret_reasons,
-                   "the shards' leaders name no reason; if this lasts, `torc-admin status` and the "
-                   "nodes' logs may say more");
+        reason_add(ret_reasons, "the shards' leaders name no reason; if this lasts, `torc-admin "
+                                "status` and the nodes' logs may say more");
 }
 
 /* Returns true if the shard has begun to copy vnodes, and an obstacle holds up each of them. */

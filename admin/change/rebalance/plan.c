@@ -3,16 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/client/map.h"
-#include "lib/base/assert.h"
 #include "ring/cluster/map.h"
-
-static void *array_new(size_t count, size_t item_size)
-{
-    void *array = calloc(count, item_size);
-    TORC_ASSERT(array != NULL);
-    return array;
-}
 
 static void nodes_take(const struct cluster_map *map, const struct cluster_map_group *group,
                        struct admin_plan_shard *shard)
@@ -30,10 +23,10 @@ static void plan_begin(const struct cluster_map *map, struct admin_plan *plan)
                                 .vnode_count = admin_map_vnode_count(map),
                                 .shard_count = map->group_count - 1,
                                 .node_count = map->node_count};
-    plan->data = array_new(admin_map_vnode_count(map), sizeof(*plan->data));
-    plan->places = array_new(admin_map_vnode_count(map), sizeof(*plan->places));
-    plan->targets = array_new(admin_map_vnode_count(map), sizeof(*plan->targets));
-    plan->shards = array_new(plan->shard_count, sizeof(*plan->shards));
+    plan->data = admin_array(admin_map_vnode_count(map), sizeof(*plan->data));
+    plan->places = admin_array(admin_map_vnode_count(map), sizeof(*plan->places));
+    plan->targets = admin_array(admin_map_vnode_count(map), sizeof(*plan->targets));
+    plan->shards = admin_array(plan->shard_count, sizeof(*plan->shards));
     for (uint32_t v = 0; v < plan->vnode_count; v++) {
         plan->places[v].owner = map->owners[v];
         plan->places[v].target = map->targets[v];

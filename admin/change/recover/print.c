@@ -180,11 +180,10 @@ void admin_recover_report_print(const struct cluster_map *map, FILE *out)
                 report->group_count > 0 ? "vnode is listed as incomplete" : "write is lost");
         return;
     }
-    fprintf(
-        out,
-        "\nListed vnodes (%u of %zu). No whole copy of their newest state was left, so they may "
-        "lack\nkeys of any age, or have older values:",
-        report->listed_count, (size_t)1 << map->vnode_bits);
+    fprintf(out,
+            "\nListed vnodes (%u of %zu). No whole copy of their newest state was left, so they "
+            "may lack\nkeys of any age, or have older values:",
+            report->listed_count, (size_t)1 << map->vnode_bits);
     vnodes_print(report->listed, report->listed_count, out);
 }
 
@@ -237,12 +236,11 @@ void admin_recover_advice_print(const struct cluster_map *map,
         admin_print(out,
                     "* Shards lack replicas, and may have only one. Start new, empty nodes, and "
                     "run\n  `torc-admin node add ADDRESS` for each. The shards then grow back.\n");
-    admin_print(out,
-                "* Keep the lost nodes off: together they could serve old data. Their disks may "
-                "have the\n  lost writes, so copy them if you need those. Wipe each disk before "
-                "its machine\n  joins the network again.\n"
-                "* Take a backup. `torc-admin status` shows when the cluster is healthy, and\n"
-                "  `torc-admin recover --report` prints this report again.\n");
+    admin_print(out, "* Keep the lost nodes off: together they could serve old data. Their disks "
+                     "may have the\n  lost writes, so copy them if you need those. Wipe each disk "
+                     "before its machine\n  joins the network again.\n"
+                     "* Take a backup. `torc-admin status` shows when the cluster is healthy, and\n"
+                     "  `torc-admin recover --report` prints this report again.\n");
     fprintf(out,
             "* The next new shard gets the number %u, since lost nodes may have used lower ones.\n",
             map->next_group);
@@ -257,7 +255,6 @@ void admin_recover_advice_print(const struct cluster_map *map,
                      "  runs: the recorder turns the history on again.\n");
     if (access->key_count + access->user_count > 0)
         access_print(access, out);
-    fprintf(out,
-            "* Repeat the changes of limits, nodes, keys and users that you made shortly before "
-            "the loss.\n");
+    fprintf(out, "* Repeat the changes of limits, nodes, keys and users that you made shortly "
+                 "before the loss.\n");
 }

@@ -244,11 +244,10 @@ static int report(const struct command *command)
     const struct admin_view *view = &command->view;
     bool is_unfinished = admin_status_has_unfinished_recovery(&view->status);
     if (view->map.recovery.ended == 0)
-        return admin_fail("there is no report, since %s",
-                          is_unfinished
-                              ? "the recovery has not ended; `torc-admin status` says how "
-                                "to finish it"
-                              : "this cluster has had no recovery");
+        return admin_fail(
+            "there is no report, since %s",
+            is_unfinished ? "the recovery has not ended; `torc-admin status` says how to finish it"
+                          : "this cluster has had no recovery");
     if (is_unfinished)
         fprintf(stderr,
                 "A later recovery has not ended. This is the report of the one before.\n\n");

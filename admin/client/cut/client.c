@@ -1,7 +1,5 @@
 #include "admin/client/cut/client.h"
 
-#include <stdarg.h>
-
 #include "admin/cli/text.h"
 #include "lib/wire/superseded.h"
 

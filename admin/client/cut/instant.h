@@ -8,9 +8,7 @@
 #define TORC_ADMIN_CLIENT_CUT_INSTANT_H
 
 #include "admin/client/requests.h"
-#include "lib/base/deadline.h"
 #include "ring/cluster/map.h"
-#include "lib/wire/body.h"
 
 enum { ADMIN_HOLD_MS_MAX = 1000, ADMIN_CUT_TEXT_SIZE = 256 };
 

@@ -9,7 +9,6 @@
 
 #include "admin/client/requests.h"
 #include "ring/cluster/map.h"
-#include "lib/wire/body.h"
 
 struct admin_lines; /* Opaque. */
 

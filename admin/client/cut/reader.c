@@ -51,8 +51,7 @@ void cut_reader_turn_to(struct cut_reader *reader, uint64_t cut, uint32_t node)
 enum admin_step cut_reader_reject(struct cut_reader *reader)
 {
     return cut_fail(reader->failure,
-                    "an answer of node %u cannot be read; use the torc-admin of the nodes' "
-                    "version",
+                    "an answer of node %u cannot be read; use the torc-admin of the nodes' version",
                     reader->node);
 }
 

@@ -85,11 +85,10 @@ static bool check_survivor(const struct admin_recover_survey *survey, uint32_t a
             node->id);
     for (uint32_t other = 0; other < survey->count; other++) {
         if (has_fenced(survey, survey->looks[other], node))
-            return admin_recover_plan_refuse(
-                plan, ADMIN_RECOVER_LEFT_OUT,
-                "an earlier run has left node %u out, and no run can take it back. Switch it off, "
-                "and add it to --lost",
-                node->id);
+            return admin_recover_plan_refuse(plan, ADMIN_RECOVER_LEFT_OUT,
+                                             "an earlier run has left node %u out, and no run can "
+                                             "take it back. Switch it off, and add it to --lost",
+                                             node->id);
     }
     return true;
 }
@@ -118,8 +117,7 @@ static bool check_peers(const struct admin_recover_survey *survey, uint32_t at, 
                 plan, ADMIN_RECOVER_HEARD,
                 "node %u has heard node %u, or has started, only %" PRIu64
                 " s ago. A lost node must have been unreachable for %" PRIu64
-                " s. If node %u is switched off, repeat the "
-                "command in %" PRIu64 " s",
+                " s. If node %u is switched off, repeat the command in %" PRIu64 " s",
                 survey->nodes[at], node->id, peer->silent_ms / 1000, (needed_ms + 999) / 1000,
                 node->id, (needed_ms - peer->silent_ms + 999) / 1000);
     }
@@ -251,10 +249,9 @@ static bool refuse_as_needless(const struct cluster_map *map, struct admin_recov
     while (at < plan->lost_count && cluster_map_find_node(map, plan->lost[at])->lost)
         at++;
     if (at == plan->lost_count && map->recovery.ended > 0)
-        return admin_recover_plan_refuse(
-            plan, ADMIN_RECOVER_ENDED,
-            "the recovery has ended, and each shard has a majority. `torc-admin recover --report` "
-            "says what may be lost");
+        return admin_recover_plan_refuse(plan, ADMIN_RECOVER_ENDED,
+                                         "the recovery has ended, and each shard has a majority. "
+                                         "`torc-admin recover --report` says what may be lost");
     uint32_t node = at < plan->lost_count ? plan->lost[at] : 0;
     return admin_recover_plan_refuse(
         plan, ADMIN_RECOVER_NOT_NEEDED,
@@ -278,11 +275,10 @@ bool admin_recover_plan_make(const struct admin_recover_survey *survey,
     bool is_needed = list_groups(survey, ret_plan) || ret_plan->is_unfinished;
     uint64_t number = admin_recover_survey_number(survey);
     if (ret_plan->group_count == 0 || number > CLUSTER_RECOVERIES_MAX)
-        return admin_recover_plan_refuse(
-            ret_plan, ADMIN_RECOVER_LIMIT,
-            "a recovery takes at most %d shards, and a cluster at most %d runs of it. Restore a "
-            "backup into a new cluster",
-            CLUSTER_GROUPS_MAX - 1, CLUSTER_RECOVERIES_MAX);
+        return admin_recover_plan_refuse(ret_plan, ADMIN_RECOVER_LIMIT,
+                                         "a recovery takes at most %d shards, and a cluster at "
+                                         "most %d runs of it. Restore a backup into a new cluster",
+                                         CLUSTER_GROUPS_MAX - 1, CLUSTER_RECOVERIES_MAX);
     if (!is_needed)
         return refuse_as_needless(&survey->map, ret_plan);
     for (uint32_t at = 0; at < survey->count; at++) {

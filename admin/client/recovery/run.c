@@ -4,8 +4,6 @@
  */
 #include "admin/client/recovery/run.h"
 
-#include <stdio.h>
-
 #include "admin/client/recovery/run_int.h"
 #include "admin/cli/text.h"
 #include "admin/client/leader.h"
@@ -142,10 +140,9 @@ static void await_leaders(struct admin_recover_run *run, uint64_t now_ms)
         if (finding.leader.look != NULL)
             continue;
         ADMIN_STORE(run->waits_for, "shard %u has no leader%s", groups[i],
-                    finding.lacks_majority
-                        ? ", and has lost its majority since the plan was made; a new plan would "
-                          "force it too"
-                        : " yet");
+                    finding.lacks_majority ? ", and has lost its majority since the plan was made; "
+                                             "a new plan would force it too"
+                                           : " yet");
         look_again(run, now_ms);
         return;
     }
@@ -329,11 +326,10 @@ static struct admin_recover_question *take_outcome(struct admin_recover_run *run
         run->step =
             ADMIN_RECOVER_DONE; /* The recovery has ended, whatever happens to a node now. */
     } else if (run->step == ADMIN_RECOVER_LOOK) {
-        admin_recover_plan_refuse(
-            &run->plan, ADMIN_RECOVER_UNFIT_SURVIVOR,
-            "node %u cannot take part: %s. Repair it (docs/run/repair.md), or "
-            "switch it off and add it to --lost",
-            outcome.node, text);
+        admin_recover_plan_refuse(&run->plan, ADMIN_RECOVER_UNFIT_SURVIVOR,
+                                  "node %u cannot take part: %s. Repair it (docs/run/repair.md), "
+                                  "or switch it off and add it to --lost",
+                                  outcome.node, text);
         take_refusal(run);
     } else {
         run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, run->text, "node %u has refused a step: %s",

@@ -270,10 +270,9 @@ int admin_access_revoke_main(int argc, char **argv)
         return code;
     code = job_open(&job);
     if (code == 0 && is_own_key(&job, argv[1]))
-        code =
-            admin_refuse("this command uses the key '%s' itself; revoke it with another admin key, "
-                         "or with the cluster key",
-                         argv[1]);
+        code = admin_refuse("this command uses the key '%s' itself; revoke it with another admin "
+                            "key, or with the cluster key",
+                            argv[1]);
     if (code == 0)
         code = revoke_key(&job, argv[1]);
     job_close(&job);

@@ -17,10 +17,9 @@ int admin_config_programs_read(const char *text, unsigned *ret_programs)
             programs = 1U << program;
     }
     if (programs == 0)
-        return admin_refuse(
-            "--for is '%s'; it must be nodes or routers. A single process takes its "
-            "own values from its settings file",
-            text);
+        return admin_refuse("--for is '%s'; it must be nodes or routers. A single process takes "
+                            "its own values from its settings file",
+                            text);
     *ret_programs = programs;
     return 0;
 }

@@ -1,5 +1,4 @@
 /* Changes the settings in the map, and waits for the shards. */
-#include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/configure/settings/commands.h"
 

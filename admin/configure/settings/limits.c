@@ -38,11 +38,10 @@ static const char *page_ask(struct admin_view *view, struct admin_caller *caller
 static int key_refuse(struct base_key key)
 {
     json_t *name = admin_json_escaped(key.name);
-    int code = admin_fail("key_size_max cannot fall below the name of a stored key. The key that "
-                          "begins with \"%.*s\" in database %u has a name of %s bytes. Delete or "
-                          "rename all longer keys first",
-                          NAME_SHOWN, json_string_value(name), key.database,
-                          admin_count(key.name.size).text);
+    int code = admin_fail(
+        "key_size_max cannot fall below the name of a stored key. The key that begins with "
+        "\"%.*s\" in database %u has a name of %s bytes. Delete or rename all longer keys first",
+        NAME_SHOWN, json_string_value(name), key.database, admin_count(key.name.size).text);
     json_decref(name);
     return code;
 }

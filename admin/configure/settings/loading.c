@@ -24,8 +24,7 @@ int admin_loading_refuse(const char *source, const char *undone)
                           undone);
     if (strcmp(source, CLUSTER_STANDBY_SOURCE) == 0)
         return admin_fail("the cluster is a standby, so nothing was %s. Give the profile of the "
-                          "site that takes writes: the standby "
-                          "then gets the change too",
+                          "site that takes writes: the standby then gets the change too",
                           undone);
     if (admin_mark_is_of_follower(source))
         return admin_fail("the cluster follows %s, so nothing was %s. End that with `torc-admin "

@@ -383,9 +383,7 @@ int admin_upgrade_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         ADMIN_TEXTS_OPTION("--without", "NODE",
                            "do not wait for this node or host, whose data is lost; no older torc "
-                           "may ever start on "
-                           "it "
-                           "again",
+                           "may ever start on it again",
                            &without),
         {"--timeout", ADMIN_OPTION_DURATION_OR_SECONDS, "DURATION", "how long to try (30s)",
          &timeout_ms, 1, BASE_HOUR_MS},

@@ -8,7 +8,6 @@
 #define TORC_ADMIN_CONFIGURE_TRUST_SITES_H
 
 #include <limits.h>
-#include <stdio.h>
 
 #include "lib/net/cluster_file.h"
 #include "lib/net/small_file.h"

@@ -2,12 +2,12 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/configure/user/commands.h"
 #include "admin/configure/user/users.h"
-#include "lib/base/assert.h"
 
 /* ---- user set ---- */
 
@@ -89,8 +89,7 @@ static int setting_read(struct setting *setting, char **words, size_t count,
                         const char *password_file)
 {
     setting->name = base_bytes_text(words[0]);
-    setting->rules = calloc(count + 2, sizeof(*setting->rules));
-    TORC_ASSERT(setting->rules != NULL);
+    setting->rules = admin_array(count + 2, sizeof(*setting->rules));
     if (acl_name_flaw(setting->name) != NULL)
         return admin_refuse("%s", acl_name_flaw(setting->name));
     for (size_t i = 1; i < count; i++) {

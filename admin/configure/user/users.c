@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/wait.h"
 #include "admin/client/access.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/configure/user/harm.h"
-#include "lib/base/assert.h"
 #include "lib/base/whole_file.h"
 
 enum { STALE_PAUSE_MS = 20 };
@@ -92,11 +92,10 @@ void admin_users_warn(const struct admin_users *users)
 
 static struct admin_outcome change_send(const struct admin_users *users)
 {
-    struct access_user *set = calloc(users->set_names.count + 1, sizeof(*set));
-    struct base_bytes *deleted = calloc(users->deleted.count + 1, sizeof(*deleted));
+    struct access_user *set = admin_array(users->set_names.count + 1, sizeof(*set));
+    struct base_bytes *deleted = admin_array(users->deleted.count + 1, sizeof(*deleted));
     struct admin_access_edit edit = {users->record.version, .set_users = set,
                                      .delete_users = deleted};
-    TORC_ASSERT(set != NULL && deleted != NULL);
     for (size_t i = 0; i < users->set_names.count; i++)
         set[edit.set_count++] =
             (struct access_user){users->set_names.items[i].word, users->set_texts.items[i].word};

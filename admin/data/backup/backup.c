@@ -242,10 +242,9 @@ static bool check_places(struct backup *backup)
         return true;
     FILE *file = admin_spool_file_make(backup->temp_dir);
     if (file == NULL)
-        return admin_fail_false(
-            "%s cannot be written: %s. --temp-dir names another directory for the pages "
-            "of collections",
-            backup->temp_dir, strerror(errno));
+        return admin_fail_false("%s cannot be written: %s. --temp-dir names another directory for "
+                                "the pages of collections",
+                                backup->temp_dir, strerror(errno));
     fclose(file);
     return true;
 }
@@ -312,9 +311,8 @@ static bool note_key(void *context, const struct admin_record *record)
 static void warn_of_spared(const struct backup *backup)
 {
     for (size_t i = 0; i < json_array_size(backup->spared); i++)
-        admin_warn("the older backup %s stays in spite of --keep: it is over twice as "
-                   "large as every newer one. If the data was deleted on purpose, delete that "
-                   "directory.",
+        admin_warn("the older backup %s stays in spite of --keep: it is over twice as large as "
+                   "every newer one. If the data was deleted on purpose, delete that directory.",
                    json_string_value(json_array_get(backup->spared, i)));
 }
 
@@ -360,12 +358,9 @@ static void report(const struct backup *backup)
 
 static const struct admin_usage usage = {
     "torc-admin backup DIRECTORY [OPTIONS]",
-    "Copies all keys of a running cluster, as they were at one instant, into a new directory "
-    "on\n"
-    "this machine. Then it reads the copy back and verifies it. The backup has every write "
-    "that\n"
-    "was acknowledged before, and each transaction whole or not at all. It also has the "
-    "users,\n"
+    "Copies all keys of a running cluster, as they were at one instant, into a new directory on\n"
+    "this machine. Then it reads the copy back and verifies it. The backup has every write that\n"
+    "was acknowledged before, and each transaction whole or not at all. It also has the users,\n"
     "the limits and the stored settings.\n"
     "\n"
     "With --keep, the backup gets a new numbered and dated directory in DIRECTORY. Once it is\n"

@@ -352,9 +352,8 @@ static int check_options(struct restore *restore)
         return admin_refuse("--into needs --database, which names the database in the backup");
     if (!restore->is_in_place && (wish->patterns.count > 0 || wish->database != ADMIN_NO_DATABASE ||
                                   wish->log != NULL || wish->keys_per_second != 0))
-        return admin_refuse(
-            "--match, --database, --log and --throttle need --missing or --replace, "
-            "which also work with an empty cluster");
+        return admin_refuse("--match, --database, --log and --throttle need --missing or "
+                            "--replace, which also work with an empty cluster");
     return 0;
 }
 

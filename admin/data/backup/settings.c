@@ -9,7 +9,6 @@
 #include "admin/configure/config/plan.h"
 #include "admin/configure/config/processes.h"
 #include "lib/base/assert.h"
-#include "lib/base/units.h"
 #include "router/resp/keyspace_letters.h"
 
 struct comparison {

@@ -51,8 +51,7 @@ static bool go_up(const struct admin_objects *objects, char *path)
 /* Whether errno says that a name is missing, although the store is there. */
 static bool is_missing(const struct admin_objects *objects)
 {
-    return (errno == ENOENT || errno == ENOTDIR) &&
-           access(admin_path(objects->location, "").text, F_OK) == 0;
+    return (errno == ENOENT || errno == ENOTDIR) && admin_has_file(objects->location, "");
 }
 
 static enum admin_objects_status cannot_be(struct admin_objects *objects, const char *name,
@@ -315,9 +314,8 @@ static void read_entries(struct walk *walk, const char *folder, struct entries *
 
 static void walk_folder(struct walk *walk, const char *folder);
 
-static bool take_none(void *context, const char *name, uint64_t size)
+static bool take_none(void *, const char *, uint64_t)
 {
-    (void)context, (void)name, (void)size;
     return false;
 }
 

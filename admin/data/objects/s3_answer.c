@@ -37,9 +37,8 @@ static void parsing_stop(struct reader *reader)
     XML_StopParser(reader->parser, XML_FALSE);
 }
 
-static void on_start(void *context, const char *name, const char **attributes)
+static void on_start(void *context, const char *name, const char **)
 {
-    (void)attributes;
     struct reader *reader = context;
     const char *colon = strrchr(name, ':');
     size_t size = strlen(reader->path), room = sizeof(reader->path) - size;
@@ -60,9 +59,8 @@ static void on_text(void *context, const char *text, int size)
     reader->text_size += (size_t)size;
 }
 
-static void on_end(void *context, const char *name)
+static void on_end(void *context, const char *)
 {
-    (void)name;
     struct reader *reader = context;
     if (reader->is_bad)
         return;
@@ -73,10 +71,8 @@ static void on_end(void *context, const char *name)
     reader->text_size = 0;
 }
 
-static void on_doctype(void *context, const char *name, const char *system, const char *public,
-                       int has_subset)
+static void on_doctype(void *context, const char *, const char *, const char *, int)
 {
-    (void)name, (void)system, (void)public, (void)has_subset;
     parsing_stop(context);
 }
 

@@ -83,9 +83,8 @@ static size_t on_write(char *from, size_t item_size, size_t count, void *context
     return size;
 }
 
-static int on_connected(void *context, char *server, char *local, int server_port, int local_port)
+static int on_connected(void *context, char *, char *, int, int)
 {
-    (void)server, (void)local, (void)server_port, (void)local_port;
     ((struct transfer *)context)->result->send_count++;
     return CURL_PREREQFUNC_OK;
 }

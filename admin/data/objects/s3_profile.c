@@ -5,13 +5,13 @@
 #include <errno.h>
 #include <ini.h>
 #include <jansson.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/text.h"
 #include "lib/base/assert.h"
 #include "lib/base/number.h"
@@ -101,9 +101,8 @@ static json_t *member_set(json_t *object, const char *name, json_t *value)
     return value;
 }
 
-static int member_take(void *group, const char *section, const char *name, const char *value)
+static int member_take(void *group, const char *, const char *name, const char *value)
 {
-    (void)section;
     return member_set(group, name, json_string_nocheck(value)) != NULL;
 }
 
@@ -182,8 +181,7 @@ static void file_read(struct sources *sources, const char *name_variable, const 
 {
     const char *name = variable(name_variable, default_name), *home = variable("HOME", NULL);
     bool is_at_home = strncmp(name, "~/", 2) == 0;
-    file->text = calloc(1, FILE_SIZE_MAX + 2);
-    TORC_ASSERT(file->text != NULL);
+    file->text = admin_array(1, FILE_SIZE_MAX + 2);
     if (is_at_home && home == NULL)
         return;
     ADMIN_STORE(file->path, "%s%s", is_at_home ? home : "", name + is_at_home);
@@ -285,12 +283,11 @@ static void identity_check(struct sources *sources, bool has_keys)
         (has_keys || setting(sources, "credential_process", NULL) != NULL))
         other = "role_arn without a web identity as its only source";
     if (other != NULL)
-        ADMIN_FAIL_FIRST(
-            sources->failure,
-            "the profile [%.64s] has %s, which torc does not follow. Choose another profile that "
-            "has only: credential_process = aws configure export-credentials --profile %.64s "
-            "--format process",
-            sources->profile, other, sources->profile);
+        ADMIN_FAIL_FIRST(sources->failure,
+                         "the profile [%.64s] has %s, which torc does not follow. Choose another "
+                         "profile that has only: credential_process = aws configure "
+                         "export-credentials --profile %.64s --format process",
+                         sources->profile, other, sources->profile);
 }
 
 /* All three values come from one place, since parts of different credentials never fit. If no place has keys, the
@@ -313,9 +310,8 @@ static void credentials_read(struct sources *sources, struct admin_s3_credential
                          is_in_files ? "aws_access_key_id and aws_secret_access_key of the profile"
                                      : "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     if (values[0][0] != '\0' && !admin_s3_credentials_set(credentials, values))
-        ADMIN_FAIL_FIRST(sources->failure,
-                         "the credentials for S3 are too long, or have a blank or a character that "
-                         "is not ASCII");
+        ADMIN_FAIL_FIRST(sources->failure, "the credentials for S3 are too long, or have a blank "
+                                           "or a character that is not ASCII");
 }
 
 bool admin_s3_region_is_valid(const char *region)
@@ -412,11 +408,10 @@ static void issuer_read(struct sources *sources, struct admin_s3_profile *profil
     if (issuer->token_file[0] == '\0')
         ADMIN_FAIL_FIRST(
             sources->failure,
-            "there are no credentials for S3. Set AWS_ACCESS_KEY_ID and "
-            "AWS_SECRET_ACCESS_KEY, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN. Or put "
-            "both keys or credential_process into the profile [%.64s] of "
-            "~/.aws/credentials or AWS_SHARED_CREDENTIALS_FILE. Instance roles and SSO "
-            "work only through credential_process",
+            "there are no credentials for S3. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or "
+            "AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN. Or put both keys or credential_process "
+            "into the profile [%.64s] of ~/.aws/credentials or AWS_SHARED_CREDENTIALS_FILE. "
+            "Instance roles and SSO work only through credential_process",
             sources->profile);
     if (!copy(variable("AWS_ROLE_ARN", setting(sources, "role_arn", "")), issuer->role,
               sizeof(issuer->role)) ||

@@ -41,9 +41,8 @@ static bool renew(const struct admin_objects *owner, const struct admin_s3_profi
 
 /* ---- While the old credentials hold, a thread renews them ---- */
 
-static bool is_exiting(void *context)
+static bool is_exiting(void *)
 {
-    (void)context;
     return session.is_exiting;
 }
 

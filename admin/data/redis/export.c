@@ -156,12 +156,11 @@ static int check_files(struct exporting *export)
         return 2;
     if (export->manifest.timed_hashes > 0 &&
         (export->server == NULL || export->server->timed_version == 0))
-        return admin_refuse(
-            "the backup has hashes whose fields expire (%s), which Redis 7.0 lacks, "
-            "and which Redis and Valkey store differently. Use --for 8.8 for Redis "
-            "7.4 or later, or --for valkey for Valkey 9. For older servers, remove "
-            "the expiries with HPERSIST and take a new backup",
-            admin_count(export->manifest.timed_hashes).text);
+        return admin_refuse("the backup has hashes whose fields expire (%s), which Redis 7.0 "
+                            "lacks, and which Redis and Valkey store differently. Use --for 8.8 "
+                            "for Redis 7.4 or later, or --for valkey for Valkey 9. For older "
+                            "servers, remove the expiries with HPERSIST and take a new backup",
+                            admin_count(export->manifest.timed_hashes).text);
     if (export->manifest.extended_streams > 0 && export->server == NULL)
         return admin_refuse("the backup has streams that have used idempotent producers, XNACK or "
                             "CLAIM (%s). Add --for 8.8 to keep all of that for Redis 8.8. With "

@@ -233,11 +233,10 @@ static uint64_t tree_build(struct build *build, struct admin_sorter *sorter, int
 
 /* ---- Records ---- */
 
-static enum torc_status page_get(void *context, uint64_t id, uint64_t number,
+static enum torc_status page_get(void *context, uint64_t, uint64_t number,
                                  struct base_builder *page)
 {
     struct build *build = context;
-    (void)id;
     return admin_spool_get(&build->spool, (struct admin_page_name){.number = number}, page);
 }
 

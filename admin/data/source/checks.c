@@ -120,8 +120,7 @@ static void data_check(struct examination *exam, struct base_bytes info)
     if (figure(info, "maxmemory") != 0 && policy.size > 0 && !base_slice_is(policy, "noeviction"))
         find(exam, "eviction", false,
              "The source evicts keys (maxmemory-policy %s). torc evicts none, so after the move "
-             "only "
-             "expiries and deletions limit the data.",
+             "only expiries and deletions limit the data.",
              admin_source_show(policy).text);
     if (exam->checks->scans && !admin_source_text_has(info, "cmdstat_") &&
         !admin_source_text_has(info, "rdb_changes_since_last_save:"))

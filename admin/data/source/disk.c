@@ -2,8 +2,6 @@
 
 #include <errno.h>
 #include <libgen.h>
-#include <limits.h>
-#include <stdio.h>
 #include <sys/statvfs.h>
 
 #include "admin/cli/text.h"

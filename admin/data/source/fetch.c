@@ -167,9 +167,8 @@ static int layout_confirm(const struct admin_source *source, struct admin_source
     const struct admin_source_layout before = *layout;
     int code = layout_get(source, layout);
     if (code == 0 && !admin_source_layout_equal(layout, &before))
-        return admin_fail(
-            "slots of the Redis Cluster have moved while the snapshots were fetched, so "
-            "these could miss keys. Run the command again");
+        return admin_fail("slots of the Redis Cluster have moved while the snapshots were fetched, "
+                          "so these could miss keys. Run the command again");
     return code == 0 ? migrations_exclude(source, layout) : code;
 }
 

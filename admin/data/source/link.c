@@ -58,10 +58,9 @@ static const char *first_contact_advice(const struct admin_source_link *link)
         return "";
     if (link->tls == NULL)
         return ". If the server expects TLS, begin the address with rediss://";
-    return link->is_encrypting ? ". If the server wants a client certificate, give --source-cert "
-                                 "and --source-key"
-                               : ". If the server has no TLS on this port, begin the address with "
-                                 "redis://";
+    return link->is_encrypting
+               ? ". If the server wants a client certificate, give --source-cert and --source-key"
+               : ". If the server has no TLS on this port, begin the address with redis://";
 }
 
 static enum torc_status lost(struct admin_source_link *link, int number)

@@ -89,12 +89,11 @@ static bool errno_explain(const struct admin_source_spool *spool, const char *ve
                           char error[ADMIN_SOURCE_ERROR_SIZE])
 {
     if (errno == ENOSPC || errno == EDQUOT)
-        snprintf(
-            error, ADMIN_SOURCE_ERROR_SIZE,
-            "the disk of the spool %.1000s is full; the tool leaves %d MiB free. Make room "
-            "there, or move the directory to a larger disk. Then run the command again, before "
-            "the source's backlog has been overwritten",
-            spool->dir, ADMIN_SOURCE_DISK_RESERVE >> 20);
+        snprintf(error, ADMIN_SOURCE_ERROR_SIZE,
+                 "the disk of the spool %.1000s is full; the tool leaves %d MiB free. Make room "
+                 "there, or move the directory to a larger disk. Then run the command again, "
+                 "before the source's backlog has been overwritten",
+                 spool->dir, ADMIN_SOURCE_DISK_RESERVE >> 20);
     else
         snprintf(error, ADMIN_SOURCE_ERROR_SIZE, "cannot %s the spool %.1000s: %s", verb,
                  spool->dir, strerror(errno));

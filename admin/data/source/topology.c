@@ -89,11 +89,10 @@ static bool replica_check(struct admin_source_topology *topology,
                                ": %s. Run this command again after the failover",
                                peer_show(at).text);
     else if (is_writable)
-        return ADMIN_FAIL_INTO(
-            topology->error,
-            "the source's replica %s takes writes, and these never reach the cluster. "
-            "Send it CONFIG SET replica-read-only yes",
-            peer_show(at).text);
+        return ADMIN_FAIL_INTO(topology->error,
+                               "the source's replica %s takes writes, and these never reach the "
+                               "cluster. Send it CONFIG SET replica-read-only yes",
+                               peer_show(at).text);
     return true;
 }
 
@@ -134,11 +133,10 @@ static bool sentinel_ask(struct admin_source_topology *topology)
               "primary. That needs " RIGHTS "\n",
               stderr);
     else if (status != TORC_OK)
-        return ADMIN_FAIL_INTO(
-            topology->error,
-            "no Sentinel confirms that %s is the primary, so a failover may come. End "
-            "any CLIENT PAUSE, and check the Sentinels",
-            name);
+        return ADMIN_FAIL_INTO(topology->error,
+                               "no Sentinel confirms that %s is the primary, so a failover may "
+                               "come. End any CLIENT PAUSE, and check the Sentinels",
+                               name);
     else if (!is_source(topology, &named))
         return ADMIN_FAIL_INTO(
             topology->error,
@@ -163,12 +161,11 @@ static bool sentinels_check(struct admin_source_topology *topology)
             "--pause-writers out, or first send each Sentinel SENTINEL REMOVE <name>",
             name);
     if (topology->pauses && topology->replica_count > 0)
-        return ADMIN_FAIL_INTO(
-            topology->error,
-            "%s does not tell whether Sentinel monitors it, which would fail over during "
-            "a pause. Stop the writers yourself and leave --pause-writers out, or send "
-            "it and its replicas " RIGHTS,
-            name);
+        return ADMIN_FAIL_INTO(topology->error,
+                               "%s does not tell whether Sentinel monitors it, which would fail "
+                               "over during a pause. Stop the writers yourself and leave "
+                               "--pause-writers out, or send it and its replicas " RIGHTS,
+                               name);
     return topology->has_asked_sentinel || sentinel_ask(topology);
 }
 

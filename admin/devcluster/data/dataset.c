@@ -110,8 +110,7 @@ static const char *stanza_line_add(struct admin_dataset *dataset, struct base_by
     /* A title such as "Exported: today" would otherwise turn the table below it into one value. */
     if (!verbatim && has(line, "\t"))
         return "the line has a TAB, but the file begins as a stanza; if the file is a table, "
-               "remove "
-               "its title" OR_VERBATIM;
+               "remove its title" OR_VERBATIM;
     if (!is_first) {
         dataset->pairs[dataset->count - 1].value.size += 1 + line.size;
         return NULL;

@@ -153,11 +153,10 @@ static bool load_step(struct loader *loader)
         return false;
     if (admin_now_ms() - loader->progress_ms <= NO_PROGRESS_MS_MAX)
         return true;
-    return admin_fail_false(
-        "loading: nothing was acknowledged for %d s, %" PRIu64
-        " of %zu keys are loaded; `torc-admin dev status` shows what is wrong, and the next "
-        "`torc-admin dev up` continues loading",
-        NO_PROGRESS_MS_MAX / 1000, loader->done, loader->dataset->count);
+    return admin_fail_false("loading: nothing was acknowledged for %d s, %" PRIu64
+                            " of %zu keys are loaded; `torc-admin dev status` shows what is wrong, "
+                            "and the next `torc-admin dev up` continues loading",
+                            NO_PROGRESS_MS_MAX / 1000, loader->done, loader->dataset->count);
 }
 
 static bool load_all(struct loader *loader, struct admin_progress *progress)

@@ -127,8 +127,7 @@ static const struct admin_usage usage = {
     "it.\n"
     "Two more tables have the shards and vnodes with the highest load, which also counts bytes.\n"
     "\n"
-    "Exit status: 0, all nodes answered; 3, some did not, and are named; 1, no "
-    "node\n"
+    "Exit status: 0, all nodes answered; 3, some did not, and are named; 1, no node\n"
     "answers; 2, the command line is wrong.\n"
     "\n"
     "Fields of --json:\n" ADMIN_HOT_FIELDS_HELP

@@ -139,8 +139,7 @@ struct admin_text admin_advice_renew(const struct admin_machines *machines)
     if (admin_keys_profile() == NULL || !hosts_write(machines, true /* with_nodes */, hosts[0]) ||
         !hosts_write(machines, false /* with_nodes */, hosts[1]))
         return admin_text(
-            "run `torc-admin cluster cert`, and give the new invite to torc-setup on each "
-            "machine");
+            "run `torc-admin cluster cert`, and give the new invite to torc-setup on each machine");
     struct admin_text text = admin_text("run `torc-admin cluster cert`");
     /* The full invite has the cluster key, which a machine without nodes must never get. */
     for (size_t i = 0; i < 2; i++) {

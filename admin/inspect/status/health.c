@@ -136,13 +136,12 @@ static void copies_judge(const struct admin_replica_report *leader, struct admin
         const struct admin_move_report *move = &leader->moves[i];
         if (!move->differs)
             continue;
-        admin_health_add(
-            health, of_group(ADMIN_COPY_DIFFERS, leader->group),
-            "vnode %u has moved from shard %u to %u, and what arrived there is not what "
-            "left. The old copy is kept, and moves are paused. " ADMIN_ADVICE
-            "Do not resume them before "
-            "you have read \"A moved vnode that differs\" in docs/run/repair.md",
-            move->vnode, move->from, move->to);
+        admin_health_add(health, of_group(ADMIN_COPY_DIFFERS, leader->group),
+                         "vnode %u has moved from shard %u to %u, and what arrived there is not "
+                         "what left. The old copy is kept, and moves are paused. " ADMIN_ADVICE
+                         "Do not resume them before you have read \"A moved vnode that differs\" "
+                         "in docs/run/repair.md",
+                         move->vnode, move->from, move->to);
     }
 }
 
@@ -157,10 +156,9 @@ static struct admin_text no_majority_help(const struct admin_status *status)
             count++ < LOST_NAMED_MAX)
             admin_text_add(&lost, "%s%u", count == 1 ? "" : ",", node->id);
     }
-    return admin_text(
-        "No node can be replaced without a majority. If the data of the missing nodes is "
-        "gone, `torc-admin recover --lost %.200s` prints a plan",
-        count == 0 || count > LOST_NAMED_MAX ? "NODES" : lost.text);
+    return admin_text("No node can be replaced without a majority. If the data of the missing "
+                      "nodes is gone, `torc-admin recover --lost %.200s` prints a plan",
+                      count == 0 || count > LOST_NAMED_MAX ? "NODES" : lost.text);
 }
 
 /* Returns a node whose replica follows this member of the group, or 0. */
@@ -231,11 +229,10 @@ static void group_judge(const struct admin_status *status, const struct admin_sh
     if (missing == 0)
         admin_health_add(health, about, "shard %u has no leader that serves", id);
     else
-        admin_health_add(
-            health, about,
-            "shard %u has no leader that serves: %u of its %u replicas are missing, and "
-            "it needs %u",
-            id, missing, voters, voters / 2 + 1);
+        admin_health_add(health, about,
+                         "shard %u has no leader that serves: %u of its %u replicas are missing, "
+                         "and it needs %u",
+                         id, missing, voters, voters / 2 + 1);
 }
 
 /* Says since when the other nodes have not heard the node, and when they replace its replicas. */
@@ -464,18 +461,16 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
     else if (with == any_machine && admin_advice_dev_process(node->address) != 0)
         admin_health_add(
             health, silent,
-            "node %u at %s %s: " ADMIN_ADVICE
-            "%s; if it exits, its log says why. If its data is lost, run "
-            "`torc-admin dev replace s%zu`%s",
+            "node %u at %s %s: " ADMIN_ADVICE "%s; if it exits, its log says why. If its data is "
+            "lost, run `torc-admin dev replace s%zu`%s",
             node->id, node->address, node->reason, admin_advice_start(node->address).text,
             admin_advice_dev_process(node->address), silence_text(status, node->id).text);
     else
         admin_health_add(
             health, silent,
             "node %u at %s %s: " ADMIN_ADVICE
-            "%s; if it exits, its log says why. If it runs, check its address and the "
-            "firewall. If it is gone for good, %srun "
-            "`torc-admin replace %s --with %s`%s",
+            "%s; if it exits, its log says why. If it runs, check its address and the firewall. If "
+            "it is gone for good, %srun `torc-admin replace %s --with %s`%s",
             node->id, node->address, node->reason, admin_advice_start(node->address).text,
             with == any_machine ? "set up a new machine (docs/run/growing.md#adding-machines) and "
                                 : "",
@@ -558,11 +553,10 @@ static void slowness_judge(const struct cluster_map *map, const struct admin_nod
                       .text);
         return;
     }
-    admin_health_add(
-        health, admin_about_node(ADMIN_NODE_SLOW, report->node),
-        "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
-        "(docs/run/repair.md#a-slow-disk-or-link)",
-        report->node, report->disk_ms, report->link_ms);
+    admin_health_add(health, admin_about_node(ADMIN_NODE_SLOW, report->node),
+                     "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u "
+                     "ms (docs/run/repair.md#a-slow-disk-or-link)",
+                     report->node, report->disk_ms, report->link_ms);
 }
 
 /* Reports links that carry heartbeats, and yet lose other messages. */
@@ -610,8 +604,7 @@ static void measures_judge(const struct admin_status *status,
         admin_health_add(
             health, admin_about_node(ADMIN_REQUESTERS_REFUSED, report->node),
             "node %u refuses further routers and libtorc programs: it serves %u; " ADMIN_ADVICE
-            "stop some, "
-            "or let programs share a router (docs/use/limits.md#the-cluster)",
+            "stop some, or let programs share a router (docs/use/limits.md#the-cluster)",
             report->node, report->requesters);
     if (report->state_calls_unseen != 0)
         admin_health_add(
@@ -684,8 +677,7 @@ static bool presence_judge(const struct admin_status *status, const struct admin
         admin_map_replicas_on(status->map, id) > 0 && !is_lost(status->map, id))
         admin_health_add(health, admin_about_node(ADMIN_GROUP_MISPLACED, id),
                          "node %u%s gives its replicas up, and still has %u; " ADMIN_ADVICE
-                         "`torc-admin node drain %u` "
-                         "follows that, and says what blocks it",
+                         "`torc-admin node drain %u` follows that, and says what blocks it",
                          id, node->report == NULL ? ", which is unreachable," : "",
                          admin_map_replicas_on(status->map, id), id);
     if (node->report == NULL && id != 0) {
@@ -772,11 +764,10 @@ static void voters_judge(const struct cluster_map *map, struct admin_health *hea
                 "nodes that have no replica of it: " ADMIN_ADVICE "stop no node until it has",
                 group->id, voters, wanted);
         else if (voters < wanted)
-            admin_health_add(
-                health, of_group(ADMIN_GROUP_DEGRADED, group->id),
-                "shard %u has %zu of its %zu voters, because a new replica does not vote "
-                "yet: " ADMIN_ADVICE "stop no node until it does",
-                group->id, voters, wanted);
+            admin_health_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+                             "shard %u has %zu of its %zu voters, because a new replica does not "
+                             "vote yet: " ADMIN_ADVICE "stop no node until it does",
+                             group->id, voters, wanted);
     }
 }
 
@@ -806,21 +797,18 @@ struct admin_text admin_loading_text(const struct cluster_map *map)
     if (map == NULL || map->settings.loading[0] == '\0' || map->settings.mark == WIRE_MARK_PAUSED)
         return admin_text("");
     if (admin_map_is_standby(map))
-        return admin_text(
-            "the cluster is a standby, which may be between two points, and clients get "
-            "LOADING. `torc-admin standby pause` lets them read");
+        return admin_text("the cluster is a standby, which may be between two points, and clients "
+                          "get LOADING. `torc-admin standby pause` lets them read");
     if (admin_map_follows_redis(map))
-        return admin_text(
-            "the cluster follows %s, and clients get LOADING. Once it has caught up, stop "
-            "the source's writers, and run `torc-admin import --finish` with the follower's "
-            "--source- options",
-            map->settings.loading);
+        return admin_text("the cluster follows %s, and clients get LOADING. Once it has caught up, "
+                          "stop the source's writers, and run `torc-admin import --finish` with "
+                          "the follower's --source- options",
+                          map->settings.loading);
     const struct admin_mark_words words = admin_mark_words(map->settings.loading);
-    return admin_text(
-        "the %s of %s has not ended, so keys may be missing, and clients get LOADING. If "
-        "the %s no longer runs, repeat it with the same %s. `torc-admin loading end` "
-        "opens the cluster as it is",
-        words.command, map->settings.loading, words.command, words.input);
+    return admin_text("the %s of %s has not ended, so keys may be missing, and clients get "
+                      "LOADING. If the %s no longer runs, repeat it with the same %s. `torc-admin "
+                      "loading end` opens the cluster as it is",
+                      words.command, map->settings.loading, words.command, words.input);
 }
 
 static void loading_judge(const struct admin_status *status, struct admin_health *health)
@@ -848,12 +836,11 @@ static void users_judge(const struct admin_status *status, struct admin_health *
 static void recovery_judge(const struct admin_status *status, struct admin_health *health)
 {
     if (admin_status_has_unfinished_recovery(status))
-        admin_health_add(
-            health, admin_about_outage(admin_about_cluster(ADMIN_RECOVERY_UNFINISHED)),
-            "a recovery from a lost majority has not finished, so transactions over several "
-            "shards wait, and some shards may not serve. " ADMIN_ADVICE
-            "If the command no longer runs, "
-            "`torc-admin recover --lost NODES` prints the plan that finishes it");
+        admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RECOVERY_UNFINISHED)),
+                         "a recovery from a lost majority has not finished, so transactions over "
+                         "several shards wait, and some shards may not serve. " ADMIN_ADVICE
+                         "If the command no longer runs, `torc-admin recover --lost NODES` prints "
+                         "the plan that finishes it");
 }
 
 static bool has_failure(const struct admin_status *status, enum admin_failure failure)

@@ -5,8 +5,6 @@
 #ifndef TORC_ADMIN_INSPECT_STATUS_HEALTH_H
 #define TORC_ADMIN_INSPECT_STATUS_HEALTH_H
 
-#include <stddef.h>
-
 #include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "admin/inspect/status/problems.h"

@@ -439,13 +439,12 @@ static void journals_judge(const struct admin_status *status, struct admin_healt
     struct admin_about about = admin_about_cluster(ADMIN_JOURNAL_FULL);
     about.group = fullest.group;
     if (fullest.bytes > size_max / 100 * FULL_PERCENT)
-        admin_health_add(health, about,
-                         "the journal of shard %u has %s of at most %s, and the history gets a gap "
-                         "when it overflows: " ADMIN_ADVICE
-                         "get the recorder to store points again, or give it a larger "
-                         "--journal-size",
-                         fullest.group, admin_bytes(fullest.bytes).text,
-                         admin_bytes(size_max).text);
+        admin_health_add(
+            health, about,
+            "the journal of shard %u has %s of at most %s, and the history gets a gap when it "
+            "overflows: " ADMIN_ADVICE
+            "get the recorder to store points again, or give it a larger --journal-size",
+            fullest.group, admin_bytes(fullest.bytes).text, admin_bytes(size_max).text);
 }
 
 static void lineage_judge(const struct tool *tool, const struct cluster_map *map, uint64_t unix_ms,
@@ -476,13 +475,12 @@ static void standby_judge(const struct admin_status *status, const struct tool *
         admin_health_note(health, "the standby is paused, and falls further behind; `torc-admin "
                                   "standby resume` resumes it");
     if (is_superseded(status->map))
-        admin_health_add(
-            health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
-            "a standby of this cluster was promoted, so this cluster is closed, and its clients "
-            "get LOADING: " ADMIN_ADVICE
-            "make it a standby of the other cluster with `torc-admin standby follow ARCHIVE`. If "
-            "no client uses the other cluster, `torc-admin standby promote --as-is` opens this one "
-            "again");
+        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
+                         "a standby of this cluster was promoted, so this cluster is closed, and "
+                         "its clients get LOADING: " ADMIN_ADVICE
+                         "make it a standby of the other cluster with `torc-admin standby follow "
+                         "ARCHIVE`. If no client uses the other cluster, `torc-admin standby "
+                         "promote --as-is` opens this one again");
     else if (admin_map_has_history(status->map))
         admin_health_add(
             health, admin_about_cluster(ADMIN_STANDBY_STUCK),
@@ -531,8 +529,7 @@ static void import_judge(const struct tool *tool, struct admin_health *health)
         admin_health_add(health, about,
                          "the follower has not reported %s, and the source keeps its writes only "
                          "for a while: " ADMIN_ADVICE
-                         "start `torc-admin import ADDRESS --follow` again, "
-                         "with the same spool",
+                         "start `torc-admin import ADDRESS --follow` again, with the same spool",
                          silence_text(tool).text);
     else if (tool->trouble[0] != '\0')
         admin_health_add(health, about, "the follower makes no progress: %s", tool->trouble);

@@ -11,7 +11,6 @@
 #include "admin/client/target.h"
 #include "admin/client/view.h"
 #include "lib/base/hlc.h"
-#include "lib/base/log.h"
 #include "lib/base/type.h"
 #include "ring/token.h"
 #include "lib/wire/op.h"

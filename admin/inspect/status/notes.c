@@ -30,11 +30,10 @@ static void pause_note(const struct admin_status *status, struct admin_health *h
     if (map == NULL || !map->moves.paused || has_problem(health, ADMIN_COPY_DIFFERS))
         return;
     uint32_t count = admin_map_moves_left(map);
-    admin_health_note(health,
-                      "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` "
-                      "resumes them",
-                      count == 0 ? "no" : admin_count(count).text,
-                      count == 1 ? "vnode waits" : "vnodes wait");
+    admin_health_note(
+        health,
+        "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` resumes them",
+        count == 0 ? "no" : admin_count(count).text, count == 1 ? "vnode waits" : "vnodes wait");
 }
 
 /* `node add` takes replicas only from nodes that have at least two more than the added node. */
@@ -169,11 +168,10 @@ void admin_notes_add(const struct admin_status *status, struct admin_health *hea
     share_note(status, health);
     quota_notes(status, health);
     if (status->former_node != 0)
-        admin_health_note(
-            health,
-            "node %u was removed from the cluster, and still runs: stop it, and delete its "
-            "data directory",
-            status->former_node);
+        admin_health_note(health,
+                          "node %u was removed from the cluster, and still runs: stop it, and "
+                          "delete its data directory",
+                          status->former_node);
     for (size_t i = 0; i < status->count; i++) {
         if (admin_machines_is_stray(status, &status->nodes[i]))
             admin_health_note(health,

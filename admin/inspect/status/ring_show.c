@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/decision.h"
 #include "admin/cli/json.h"
 #include "admin/cli/table.h"
@@ -11,7 +12,6 @@
 #include "admin/client/map.h"
 #include "admin/client/redundancy.h"
 #include "admin/inspect/status/inspect.h"
-#include "lib/base/assert.h"
 
 enum { LIMIT = 5, LIMIT_MAX = 100000 };
 
@@ -143,9 +143,9 @@ static void ring_show(const struct admin_target *target, const struct cluster_ma
                       size_t limit)
 {
     static struct admin_status status;
-    struct ring_facts facts = {
-        .status = &status, .map = map, .counts = calloc(map->group_count + 1, sizeof(uint32_t))};
-    TORC_ASSERT(facts.counts != NULL);
+    struct ring_facts facts = {.status = &status,
+                               .map = map,
+                               .counts = admin_array(map->group_count + 1, sizeof(uint32_t))};
     for (size_t vnode = 0; vnode < admin_map_vnode_count(map); vnode++) {
         for (size_t i = 0; i < map->group_count; i++)
             facts.counts[i] += map->groups[i].id == map->owners[vnode];

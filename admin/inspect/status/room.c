@@ -79,12 +79,11 @@ static void moves_note(const struct admin_view *view, struct admin_health *healt
         const struct admin_node_report *report = view->reports[at];
         uint64_t missing = report == NULL ? 0 : report->moves_missing_bytes;
         if (missing > 0 && gets_vnodes(&view->map, report->node))
-            admin_health_note(
-                health,
-                "moves between shards wait: %s of room are missing on the disk of node %u, beside "
-                "the room for the vnodes "
-                "themselves. Free space there, or run `torc-admin rebalance --cancel`",
-                admin_bytes(missing).text, report->node);
+            admin_health_note(health,
+                              "moves between shards wait: %s of room are missing on the disk of "
+                              "node %u, beside the room for the vnodes themselves. Free space "
+                              "there, or run `torc-admin rebalance --cancel`",
+                              admin_bytes(missing).text, report->node);
     }
 }
 
@@ -155,11 +154,9 @@ static void loss_warn(const struct survey *survey, json_t *warnings)
     else
         name = admin_text("node:%u", node->id);
     json_array_append_new(
-        warnings,
-        json_sprintf(
-            "the cluster could not absorb the loss of a machine: to rebuild its replicas, %s; "
-            "`torc-admin rehearse --lose %s` shows the disks",
-            text.text, name.text));
+        warnings, json_sprintf("the cluster could not absorb the loss of a machine: to rebuild its "
+                               "replicas, %s; `torc-admin rehearse --lose %s` shows the disks",
+                               text.text, name.text));
 }
 
 /* ---- The survey ---- */

@@ -54,10 +54,9 @@ static void state_judge(const struct admin_machines *machines, size_t at,
     if (router->state == WIRE_ROUTER_REFUSED)
         admin_health_add(
             health, about_router(ADMIN_ROUTER_REFUSED, machines, at),
-            "the router at %s serves no client, because its key '%s' was "
-            "revoked: " ADMIN_ADVICE "stop the router, or restart it with a key from "
-            "`torc-admin access add NAME --role router`. If the revocation was a mistake, "
-            "give that command the old key with --file",
+            "the router at %s serves no client, because its key '%s' was revoked: " ADMIN_ADVICE
+            "stop the router, or restart it with a key from `torc-admin access add NAME --role "
+            "router`. If the revocation was a mistake, give that command the old key with --file",
             router->address, router->key);
     if (router->state == WIRE_ROUTER_UNREACHABLE && router->silent_ms < WIRE_ROUTER_MISSED_MS)
         admin_health_add(health, about_router(ADMIN_ROUTER_UNREACHABLE, machines, at),

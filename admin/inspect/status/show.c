@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/clients.h"
 #include "admin/client/level.h"

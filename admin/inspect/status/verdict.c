@@ -1,6 +1,5 @@
 #include "admin/inspect/status/verdict.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/protocols.h"

@@ -304,15 +304,14 @@ static bool judge_group(struct group *group, const struct admin_stop_marks *mark
     struct tally at_best = tally_of(group, NOW); /* No member has a flaw yet. */
     if (at_best.left < at_best.needed && !is_changing(group)) {
         if (refuse(verdict, ADMIN_STOP_NEVER, "too_few_replicas"))
-            admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE,
-                         "shard %u would lose %u of its %u replica%s, and with that its "
-                         "majority. %s",
-                         group->id, at_best.voters - at_best.left, at_best.voters,
-                         at_best.voters == 1 ? "" : "s",
-                         at_best.voters >= 3
-                             ? "Stop fewer nodes at a time"
-                             : "To stop without an outage, a shard needs three replicas on "
-                               "different machines");
+            admin_append(
+                verdict->text, ADMIN_STOP_TEXT_SIZE,
+                "shard %u would lose %u of its %u replica%s, and with that its majority. %s",
+                group->id, at_best.voters - at_best.left, at_best.voters,
+                at_best.voters == 1 ? "" : "s",
+                at_best.voters >= 3 ? "Stop fewer nodes at a time"
+                                    : "To stop without an outage, a shard needs three replicas on "
+                                      "different machines");
         return false;
     }
     if (group->leader == NULL || !find_mark(marks, group->id, &mark)) {

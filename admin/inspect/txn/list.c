@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/txns.h"
 #include "admin/client/view.h"
 #include "admin/inspect/txn/commands.h"
 #include "admin/inspect/txn/table.h"
-#include "lib/base/assert.h"
 #include "lib/base/hex.h"
 
 enum { EXIT_INCOMPLETE = 3, LIMIT = 50, LIMIT_MAX = 100000, MISSING_SHOWN_MAX = 20 };
@@ -32,8 +32,7 @@ static int gather(const struct admin_target_options *where, uint64_t locks_of,
     if (code != 0)
         return code;
     struct admin_caller *caller = admin_caller_new(&view.target.cluster);
-    struct admin_txn_answer *answers = calloc(view.status.map->group_count, sizeof(*answers));
-    TORC_ASSERT(answers != NULL);
+    struct admin_txn_answer *answers = admin_array(view.status.map->group_count, sizeof(*answers));
     json_t *missing = json_array();
     size_t count = 0;
     uint64_t splits = 0;

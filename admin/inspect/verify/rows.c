@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/report.h"
 #include "admin/cli/wait.h"
 #include "admin/client/call.h"
@@ -225,8 +226,7 @@ static struct comparison comparison_of(const struct admin_status *status, uint32
 {
     struct comparison run = {.shard = shard,
                              .sums_size = (1 + admin_map_vnode_count(status->map)) * SUM_SIZE,
-                             .replicas = calloc(replicas_max + 1, sizeof(struct replica))};
-    TORC_ASSERT(run.replicas != NULL);
+                             .replicas = admin_array(replicas_max + 1, sizeof(struct replica))};
     base_entropy_fill(&run.id, sizeof(run.id));
     return run;
 }

@@ -8,7 +8,6 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "lib/base/bytes.h"
 #include "ring/cluster/map.h"

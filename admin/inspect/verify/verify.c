@@ -2,8 +2,8 @@
 
 #include <jansson.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
@@ -13,7 +13,6 @@
 #include "admin/client/view.h"
 #include "admin/inspect/status/health.h"
 #include "admin/inspect/verify/rows.h"
-#include "lib/base/assert.h"
 #include "ring/token.h"
 
 enum {
@@ -189,13 +188,6 @@ static void all_rows_compare(struct verify *run)
 
 /* ---- The command ---- */
 
-static void *array_new(size_t count, size_t item_size)
-{
-    void *array = calloc(count, item_size);
-    TORC_ASSERT(array != NULL);
-    return array;
-}
-
 static void verify_begin(struct verify *run)
 {
     const struct cluster_map *map = run->status->map;
@@ -204,11 +196,11 @@ static void verify_begin(struct verify *run)
     run->vnode_bits = map->vnode_bits;
     run->vnode_count = admin_map_vnode_count(map);
     run->shard_count = map->group_count - 1;
-    run->shards = array_new(run->shard_count, sizeof(*run->shards));
+    run->shards = admin_array(run->shard_count, sizeof(*run->shards));
     for (size_t i = 0; i < run->shard_count; i++)
         run->shards[i] = map->groups[i + 1].id;
-    run->seen = array_new(run->vnode_count, sizeof(*run->seen));
-    run->suspicious = array_new(run->vnode_count, sizeof(*run->suspicious));
+    run->seen = admin_array(run->vnode_count, sizeof(*run->seen));
+    run->suspicious = admin_array(run->vnode_count, sizeof(*run->suspicious));
     run->flaws = json_array();
     run->uncompared = json_array();
     run->moving = admin_map_moves_left(map) > 0;

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "admin/client/target.h"
-#include "lib/base/assert.h"
 
 /* The interface in fe80::1%eth0 means nothing on another machine, or in a certificate. */
 bool admin_host_read(const char *text, char ret_host[NET_ADDRESS_HOST_SIZE])

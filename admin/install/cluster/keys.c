@@ -17,10 +17,9 @@ static int seeds_read(const char *text, struct net_cluster_file *file)
             return admin_refuse("--seeds takes at most %d addresses", NET_CLUSTER_SEEDS_MAX);
         char *seed = file->seeds[file->seed_count++];
         if (!admin_address_complete(text, size, seed))
-            return admin_refuse(
-                "--seeds: '%.*s' is not an address; it must be such as db1, db1:7401 or "
-                "tcp://10.0.0.1:7401, several with commas between",
-                (int)size, text);
+            return admin_refuse("--seeds: '%.*s' is not an address; it must be such as db1, "
+                                "db1:7401 or tcp://10.0.0.1:7401, several with commas between",
+                                (int)size, text);
         text += size + (text[size] == ',');
     }
     return 0;

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <netdb.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "admin/cli/directory.h"
@@ -536,11 +535,10 @@ int admin_cluster_new_main(int argc, char **argv)
         dir[size - 1] = '\0';
     if (dir[0] == '\0' || strlen(dir) > DIR_SIZE - sizeof(".unfinished-XXXXXX"))
         return admin_refuse("DIR must be the name of a new directory, such as prod");
-    if (access(admin_path(dir, "cluster.yaml").text, F_OK) == 0)
-        return admin_refuse(
-            "%s has the files of a cluster already, and stays as it is. Continue with "
-            "torc-setup, or name a new directory",
-            dir);
+    if (admin_has_file(dir, "cluster.yaml"))
+        return admin_refuse("%s has the files of a cluster already, and stays as it is. Continue "
+                            "with torc-setup, or name a new directory",
+                            dir);
     code = choose_size(&profile, request.size) != 0 ? 2 : add_requested(&profile, &request);
     if (code == 0 && profile.cluster.seed_count == 0)
         code = admin_refuse("--hosts must name the machines, such as --hosts a,b,c");

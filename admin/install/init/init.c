@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/limit_options.h"
 #include "admin/cli/options.h"
@@ -19,7 +20,6 @@
 #include "admin/install/init/profile.h"
 #include "admin/install/init/renew.h"
 #include "admin/install/init/saved.h"
-#include "lib/base/assert.h"
 
 enum { SHARDS_DEFAULT = 3, VNODES_DEFAULT = 4096, TIMEOUT_MS_DEFAULT = 30000, REASON_SIZE = 32768 };
 
@@ -45,9 +45,8 @@ struct admin_text admin_init_warnings(const struct admin_map_spec *spec)
         admin_text_add(&text,
                        "warning: each shard has one replica, so the loss of one node loses data");
     else if (spec->replica_count == 2)
-        admin_text_add(&text,
-                       "warning: each shard has two replicas and needs both, so it does not serve "
-                       "while one of their nodes is down");
+        admin_text_add(&text, "warning: each shard has two replicas and needs both, so it does not "
+                              "serve while one of their nodes is down");
     else
         return text;
     admin_text_add(
@@ -331,8 +330,7 @@ int admin_format_main(int argc, char **argv)
     int code = admin_dev_find_binaries(&binaries);
     if (code != 0)
         return code;
-    char **shard_argv = calloc((size_t)argc + 2, sizeof(*shard_argv));
-    TORC_ASSERT(shard_argv != NULL);
+    char **shard_argv = admin_array((size_t)argc + 2, sizeof(*shard_argv));
     shard_argv[0] = binaries.shard;
     shard_argv[1] = (char *)(uintptr_t) "format";
     memcpy(shard_argv + 2, argv + 1, (size_t)(argc - 1) * sizeof(*shard_argv));

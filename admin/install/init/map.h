@@ -4,7 +4,6 @@
 #ifndef TORC_ADMIN_INSTALL_INIT_MAP_H
 #define TORC_ADMIN_INSTALL_INIT_MAP_H
 
-#include <stddef.h>
 #include <stdint.h>
 
 #include "admin/cli/limit_options.h"

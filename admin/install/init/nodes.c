@@ -35,11 +35,10 @@ static int numbered_read(const char *text, struct admin_map_spec *spec)
             one.text[end] != '\0' || (node.id = (uint32_t)id) != id ||
             !admin_address_complete(address, strlen(address), node.address) ||
             !admin_id_read(storage, strlen(storage), &node.storage))
-            return admin_refuse(
-                "--nodes: '%.*s' is not a node; it must be ID=ADDRESS=STORAGE, such "
-                "as 1=tcp://127.0.0.1:7380=00112233445566778899aabbccddeeff (what "
-                "`format` printed). Or give only the addresses of all nodes",
-                (int)size, text);
+            return admin_refuse("--nodes: '%.*s' is not a node; it must be ID=ADDRESS=STORAGE, "
+                                "such as 1=tcp://127.0.0.1:7380=00112233445566778899aabbccddeeff "
+                                "(what `format` printed). Or give only the addresses of all nodes",
+                                (int)size, text);
         spec->nodes[spec->node_count++] = node;
         text += size + (text[size] == ',' ? 1 : 0);
     }

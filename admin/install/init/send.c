@@ -64,11 +64,10 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
     for (uint32_t i = 0; i < spec->node_count; i++) {
         lost += !answers[i].initialised;
         if (!answers[i].initialised)
-            admin_append(
-                reason, reason_size,
-                "\n  node %u at %s has no map: if it belonged to that cluster, its data was "
-                "lost. " ADMIN_LOST_HELP ".",
-                spec->nodes[i].id, spec->nodes[i].address);
+            admin_append(reason, reason_size,
+                         "\n  node %u at %s has no map: if it belonged to that cluster, its data "
+                         "was lost. " ADMIN_LOST_HELP ".",
+                         spec->nodes[i].id, spec->nodes[i].address);
     }
     if (lost == 0)
         admin_append(reason, reason_size,

@@ -1,7 +1,6 @@
 #include "admin/install/init/survey.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "admin/cli/text.h"
 #include "admin/client/births.h"
@@ -159,11 +158,10 @@ static bool node_flaw(const struct admin_map_spec *spec, uint32_t at,
                     admin_id_text(answer->storage.bytes, WIRE_ID_SIZE).text,
                     admin_id_text(node->storage.bytes, WIRE_ID_SIZE).text);
     else if (answer->heard_node != 0 && !will_be_asked(spec, answers, answer->heard_node))
-        admin_store(
-            buffer, buffer_size,
-            "it has no map, but node %u of this cluster speaks to it: the cluster exists, and "
-            "this node's data was lost. " ADMIN_LOST_HELP,
-            answer->heard_node);
+        admin_store(buffer, buffer_size,
+                    "it has no map, but node %u of this cluster speaks to it: the cluster exists, "
+                    "and this node's data was lost. " ADMIN_LOST_HELP,
+                    answer->heard_node);
     else
         return false;
     return true;

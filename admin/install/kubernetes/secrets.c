@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/install/init/saved.h"
@@ -225,7 +226,7 @@ int admin_kube_secrets_is_recorded(const struct admin_kube_round *round, bool *r
 int admin_kube_secrets_record(const struct admin_kube_round *round)
 {
     json_t *data = json_object();
-    const bool has_file = access(admin_path(round->profile, ADMIN_SAVED_FILE).text, F_OK) == 0;
+    const bool has_file = admin_has_file(round->profile, ADMIN_SAVED_FILE);
     int code = has_file ? add_file(data, round->profile, ADMIN_SAVED_FILE) : 0;
     if (code == 0)
         code = admin_kube_create(record_of(round), round->name,

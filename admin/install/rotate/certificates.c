@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/report.h"
 #include "admin/configure/trust/trust.h"
 #include "admin/install/cluster/commands.h"
@@ -29,7 +30,7 @@ static int present_read(const struct admin_rotate *rotation, bool *ret_is_own)
 
 bool admin_certificates_rotate(const struct admin_rotate *rotation)
 {
-    return admin_rotate_exists(rotation->folder.own, "ca.crt");
+    return admin_has_file(rotation->folder.own, "ca.crt");
 }
 
 /* Joins files of the rotation's folder into the profile's ca.crt. A rebuilt profile has no old CA. */
@@ -101,7 +102,7 @@ static void hosts_restore(const struct admin_rotate *rotation)
 {
     char text[TLS_TEXT_SIZE];
     const char *profile = rotation->folder.profile;
-    if (admin_rotate_exists(rotation->folder.own, "old-ca.key"))
+    if (admin_has_file(rotation->folder.own, "old-ca.key"))
         return;
     /* After a crash in the middle of the switch, the key does not match. All hosts are then added. */
     struct tls_context *context = admin_review_load_files(
@@ -121,7 +122,7 @@ static void hosts_restore(const struct admin_rotate *rotation)
 /* `cluster cert` takes the further names from this file, which a rebuilt profile lacks. */
 static int names_restore(const char *profile)
 {
-    if (admin_rotate_exists(profile, "names"))
+    if (admin_has_file(profile, "names"))
         return 0;
     struct base_builder text = base_builder_empty(base_allocator_system());
     for (size_t i = 0; i < present.name_count; i++) {
@@ -197,7 +198,7 @@ int admin_certificates_check_profile(struct admin_rotate *rotation)
     bool is_own = false, has_other = false, has_same = false;
     if (present_read(rotation, &is_own) != 0)
         return 1;
-    if (!is_own || !admin_rotate_exists(rotation->folder.profile, "ca.key"))
+    if (!is_own || !admin_has_file(rotation->folder.profile, "ca.key"))
         return 0;
     for (size_t i = 0; i < rotation->routers.count; i++) {
         const struct admin_router *router = &rotation->routers.list[i];

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/configure/trust/sites.h"
@@ -92,12 +93,12 @@ static void advise_to_hand_out(const struct admin_rotate *rotation)
     fputs("Give every client its new secrets. The old ones still work.\n", rotation->out);
     if (admin_certificates_rotate(rotation))
         fprintf(rotation->out, "  %s/ca.crt     %s\n", folder->profile,
-                admin_rotate_exists(folder->own, "old-ca.crt")
+                admin_has_file(folder->own, "old-ca.crt")
                     ? "has the old CA and the new one"
                     : "has ONLY the new CA: append it to the ca.crt that clients have");
-    if (admin_rotate_exists(folder->profile, "password"))
+    if (admin_has_file(folder->profile, "password"))
         fprintf(rotation->out, "  %s/password   for the user default\n", folder->profile);
-    if (admin_rotate_exists(folder->profile, "passwords"))
+    if (admin_has_file(folder->profile, "passwords"))
         fprintf(rotation->out, "  %s/passwords  for the other users, one on each line\n",
                 folder->profile);
     if (!admin_certificates_rotate(rotation))
@@ -166,10 +167,9 @@ static int delete_old(struct admin_rotate *rotation)
 {
     /* As in Redis, a connection stays logged in when its password is removed. It may be a thief's. */
     if (warn_of_old_logins(rotation, false /* with_past */))
-        fputs(
-            "These connections stay logged in until CLIENT KILL or a restart of their router ends "
-            "them.\n",
-            rotation->out);
+        fputs("These connections stay logged in until CLIENT KILL or a restart of their router "
+              "ends them.\n",
+              rotation->out);
     if (!admin_agree("End the rotation anyway?"))
         return 1;
     if (admin_passwords_print_foreign(

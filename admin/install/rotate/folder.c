@@ -17,11 +17,6 @@ enum { SECRET = S_IRUSR | S_IWUSR, PUBLIC = SECRET | S_IRGRP | S_IROTH };
 
 #define FIRST_MAP "first-map" /* See admin/install/init/saved.h. */
 
-bool admin_rotate_exists(const char *dir, const char *name)
-{
-    return access(admin_path(dir, name).text, F_OK) == 0;
-}
-
 int admin_rotate_write(const char *dir, const char *name, struct base_bytes content)
 {
     char error[NET_KEY_ERROR_SIZE];
@@ -44,7 +39,7 @@ int admin_rotate_copy(const char *from_dir, const char *from, const char *dir, c
 
 int admin_rotate_keep_old(const struct admin_rotate_folder *folder, const char *name)
 {
-    return admin_rotate_exists(folder->profile, name)
+    return admin_has_file(folder->profile, name)
                ? admin_rotate_copy(folder->profile, name, folder->own,
                                    admin_text("old-%s", name).text)
                : 0;
@@ -73,7 +68,7 @@ int admin_rotate_folder_open(struct admin_rotate_folder *folder, const char *pro
         (int)sizeof(folder->own))
         return admin_refuse("the path of the profile is too long");
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
-        if (!admin_rotate_exists(profile, admin_invite_names[i]))
+        if (!admin_has_file(profile, admin_invite_names[i]))
             return admin_refuse(
                 "%s has no %s. If the profile is lost, fill an empty directory from a machine with "
                 "a node and a router:\n  ssh HOST sudo tar -C /etc/torc -c cluster.yaml "
@@ -97,7 +92,7 @@ int admin_rotate_folder_make(const struct admin_rotate_folder *folder)
         return admin_fail("cannot make the directory %s: %s", folder->own, strerror(errno));
     /* A profile that was rebuilt from a machine lacks this file. With it, `init` refuses to found a second
      * cluster on wiped disks, even if the file has no map. */
-    return admin_rotate_exists(folder->profile, FIRST_MAP)
+    return admin_has_file(folder->profile, FIRST_MAP)
                ? 0
                : admin_rotate_write(folder->profile, FIRST_MAP,
                                     base_bytes_text("The cluster exists already.\n"));

@@ -7,8 +7,6 @@
 #ifndef TORC_ADMIN_INSTALL_ROTATE_FOLDER_H
 #define TORC_ADMIN_INSTALL_ROTATE_FOLDER_H
 
-#include <limits.h>
-
 #include "lib/base/bytes.h"
 
 enum { ADMIN_ROTATE_PATH_SIZE = 1024 };
@@ -28,7 +26,6 @@ int admin_rotate_folder_make(const struct admin_rotate_folder *folder);
 /* Counts a step. After the last one, deletes the folder. */
 int admin_rotate_folder_advance(struct admin_rotate_folder *folder, bool is_last);
 
-bool admin_rotate_exists(const char *dir, const char *name);
 /* These replace a file whole. Only its owner can read it, unless it is a certificate. */
 int admin_rotate_write(const char *dir, const char *name, struct base_bytes content);
 int admin_rotate_copy(const char *from_dir, const char *from, const char *dir, const char *name);

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "admin/cli/directory.h"
 #include "admin/client/access.h"
 #include "admin/client/births.h"
 #include "admin/configure/access/admission.h"
@@ -32,7 +33,7 @@ static int keys_read(const struct admin_rotate *rotation, struct keys *ret_keys)
 {
     const char *own = rotation->folder.own;
     char error[NET_KEY_ERROR_SIZE];
-    *ret_keys = (struct keys){.is_rebuilt = !admin_rotate_exists(own, old_files[ADMIN])};
+    *ret_keys = (struct keys){.is_rebuilt = !admin_has_file(own, old_files[ADMIN])};
     for (enum key key = CLUSTER; key < KEY_COUNT; key++) {
         if (net_key_file_read(admin_path(own, new_files[key]).text, error, &ret_keys->new[key]) !=
             TORC_OK)
@@ -210,7 +211,7 @@ static int make_keys(const struct admin_rotate_folder *folder)
 {
     struct net_key half;
     int code = admin_rotate_folder_make(folder);
-    bool has_begun = admin_rotate_exists(folder->own, new_files[CLUSTER]);
+    bool has_begun = admin_has_file(folder->own, new_files[CLUSTER]);
     for (enum key key = CLUSTER; key < KEY_COUNT && code == 0 && !has_begun; key++)
         code = admin_rotate_keep_old(folder, new_files[key]);
     for (enum key key = CLUSTER; key < KEY_COUNT && code == 0; key++)

@@ -3,10 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/array.h"
+#include "admin/cli/directory.h"
 #include "router/acl/password.h"
 #include "admin/cli/report.h"
 #include "admin/install/cluster/files.h"
-#include "lib/base/assert.h"
 
 /* The file has the seed, and then a line for each old hash. */
 #define FILE_NAME "passwords-begun"
@@ -32,7 +33,7 @@ int admin_passwords_begin(const struct admin_rotate *rotation)
 {
     const struct access_record *record = &rotation->users.record;
     char seed[ADMIN_CLUSTER_PASSWORD_SIZE];
-    if (admin_rotate_exists(rotation->folder.own, FILE_NAME))
+    if (admin_has_file(rotation->folder.own, FILE_NAME))
         return 0;
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_cluster_password_make(seed);
@@ -102,9 +103,8 @@ static struct fresh fresh_of(const struct passwords *passwords, const struct acl
 static int plan_user(struct admin_users *users, const struct passwords *passwords,
                      const struct acl_user *user, const struct fresh *fresh)
 {
-    char(*words)[ACL_HASH_SIZE + 2] = calloc(user->passwords.count + 1, sizeof(*words));
-    struct base_bytes *rules = calloc(user->passwords.count + 1, sizeof(*rules));
-    TORC_ASSERT(words != NULL && rules != NULL);
+    char(*words)[ACL_HASH_SIZE + 2] = admin_array(user->passwords.count + 1, sizeof(*words));
+    struct base_bytes *rules = admin_array(user->passwords.count + 1, sizeof(*rules));
     size_t count = 0;
     admin_store(words[count++], sizeof(*words), "#%s", fresh->hash);
     for (size_t i = 0; i < user->passwords.count && passwords->retires; i++) {

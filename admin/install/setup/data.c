@@ -74,10 +74,9 @@ static int format(const struct admin_setup_machine *machine, const struct admin_
     const char *const words[] = {
         machine->binaries.shard, "format", "--dir", node->dir, "--cluster", id.text, NULL};
     if (!admin_setup_call(words, owner))
-        return admin_fail(
-            "%s cannot be formatted; its disk needs room, and the node's user must be "
-            "able to enter the directories above it",
-            node->dir);
+        return admin_fail("%s cannot be formatted; its disk needs room, and the node's user must "
+                          "be able to enter the directories above it",
+                          node->dir);
     return 0;
 }
 

@@ -191,10 +191,9 @@ static int decide(struct stop *stop, const char *key_file)
     if (reach == NO_ANSWER)
         return ask(stop, "No node tells the cluster's state, so this stop cannot be checked.");
     if (reach == OLD_CLUSTER)
-        return ask(stop,
-                   "This stop cannot be checked, because the cluster's feature level is too old. "
-                   "This version serves only after `torc-admin upgrade`, which needs it on all "
-                   "machines (docs/run/upgrading.md#clusters-older-than-023).");
+        return ask(stop, "This stop cannot be checked, because the cluster's feature level is too "
+                         "old. This version serves only after `torc-admin upgrade`, which needs it "
+                         "on all machines (docs/run/upgrading.md#clusters-older-than-023).");
     if (reach == NO_CLUSTER)
         return 0;
     subject_find(stop);

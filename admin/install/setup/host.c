@@ -5,8 +5,6 @@
 #include <netinet/in.h>
 #include <unistd.h>
 
-#include "admin/install/cluster/hosts.h"
-
 enum { RANK_LOOPBACK = 1, RANK_NAME, RANK_ADDRESS };
 
 /* Empty for other families than those of IP. */

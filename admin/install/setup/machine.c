@@ -10,7 +10,6 @@
 #include "admin/install/cluster/hosts.h"
 #include "lib/base/assert.h"
 #include "lib/base/cgroup.h"
-#include "lib/base/units.h"
 
 static const char *const kinds[] = {"node", "router"};
 

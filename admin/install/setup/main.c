@@ -96,28 +96,23 @@ static int setup_main(int argc, char **argv)
     struct admin_setup_writer writer = {.notes = machine.notes};
     const char *dir = NULL;
     struct admin_option options[ADMIN_SETUP_OPTIONS + 6] = {
-        [ADMIN_SETUP_OPTIONS] =
-            ADMIN_TEXT_OPTION("--dir", "DIR",
-                              "keep all files in DIR, and run the processes as yourself, without "
-                              "systemd; it needs no root",
-                              &dir),
-        ADMIN_TEXT_OPTION(
-            "--size", "HOW",
-            "for a first setup. auto: as many nodes and routers as suit the CPUs, memory and "
-            "disks; "
-            "one: one of each (auto if the invite says so; otherwise one, after a question on a "
-            "terminal)",
-            &wishes.size),
+        [ADMIN_SETUP_OPTIONS] = ADMIN_TEXT_OPTION("--dir", "DIR",
+                                                  "keep all files in DIR, and run the processes as "
+                                                  "yourself, without systemd; it needs no root",
+                                                  &dir),
+        ADMIN_TEXT_OPTION("--size", "HOW",
+                          "for a first setup. auto: as many nodes and routers as suit the CPUs, "
+                          "memory and disks; one: one of each (auto if the invite says so; "
+                          "otherwise one, after a question on a terminal)",
+                          &wishes.size),
         {"--cpus", ADMIN_OPTION_NUMBER, "N",
          "as --size auto, for so many CPUs (those that the affinity and the cgroup allow)",
          &wishes.cpus, 1, UINT16_MAX},
         ADMIN_FLAG_OPTION("--dry-run", "only print what would be done", &writer.dry_run),
-        ADMIN_FLAG_OPTION(
-            "--force",
-            "replace edited files too (each stays as FILE.old), and accept an outdated invite, "
-            "another "
-            "--host or --port, or nodes on loopback",
-            &writer.force),
+        ADMIN_FLAG_OPTION("--force",
+                          "replace edited files too (each stays as FILE.old), and accept an "
+                          "outdated invite, another --host or --port, or nodes on loopback",
+                          &writer.force),
         ADMIN_YES_OPTION};
     size_t count;
     admin_setup_wishes_init(&wishes, options);
@@ -167,10 +162,9 @@ static int processes_find(char *const *names, size_t name_count)
         }
     }
     if (all.text[0] == '\0')
-        return admin_refuse(
-            "%s has no settings of a node or router; give the --dir of the setup, or "
-            "set up this machine with `torc-setup <INVITE`",
-            machine.etc);
+        return admin_refuse("%s has no settings of a node or router; give the --dir of the setup, "
+                            "or set up this machine with `torc-setup <INVITE`",
+                            machine.etc);
     if (name_count > 0 && process_count != name_count)
         return admin_refuse("name some of these processes, each once, or none for all:%s",
                             all.text);

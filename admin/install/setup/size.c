@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/report.h"
 #include "admin/install/cluster/hosts.h"
@@ -15,19 +15,14 @@
 
 static_assert((int)ADMIN_SETUP_NODES_MAX <= (int)ADMIN_TEXTS_MAX, "each node can have a --data");
 
-static bool has_file(const char *dir, const char *name)
-{
-    return access(admin_path(dir, name).text, F_OK) == 0;
-}
-
 /* A run writes `invite-made` before the settings, and `options` after them. So settings with only the first note are
  * from a run that was cut off, and settings without a note are the operator's. */
 static bool is_first_setup(const struct admin_setup_machine *machine)
 {
-    bool has_settings =
-        has_file(machine->etc, "node-1.yaml") || has_file(machine->etc, "router-1.yaml");
-    return !has_file(machine->notes, "options") &&
-           (!has_settings || has_file(machine->notes, "invite-made"));
+    bool has_settings = admin_has_file(machine->etc, "node-1.yaml") ||
+                        admin_has_file(machine->etc, "router-1.yaml");
+    return !admin_has_file(machine->notes, "options") &&
+           (!has_settings || admin_has_file(machine->notes, "invite-made"));
 }
 
 /* ---- Words ---- */

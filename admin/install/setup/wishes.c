@@ -29,8 +29,7 @@ void admin_setup_wishes_init(struct admin_setup_wishes *wishes,
          ADMIN_SETUP_ROUTERS_MAX},
         ADMIN_TEXT_OPTION("--host", "NAME",
                           "the name or IP address by which others reach this machine (the host of "
-                          "the invite that "
-                          "has one of this machine's addresses, or its host name)",
+                          "the invite that has one of this machine's addresses, or its host name)",
                           &wishes->host),
         ADMIN_TEXT_OPTION("--zone", "NAME", "the machine's zone, such as a rack", &wishes->zone),
         {"--memory", ADMIN_OPTION_SIZE, "SIZE",
@@ -56,8 +55,7 @@ void admin_setup_wishes_init(struct admin_setup_wishes *wishes,
          &wishes->cluster_port, 0, ADMIN_HOST_PORT_MAX},
         ADMIN_TEXT_OPTION("--metrics", "WHEN",
                           "on: other machines may read /metrics, without a login; off: only this "
-                          "one; cluster: as "
-                          "`torc-admin config` says (cluster)",
+                          "one; cluster: as `torc-admin config` says (cluster)",
                           &wishes->metrics),
     };
     static_assert(sizeof(options) == ADMIN_SETUP_OPTIONS * sizeof(options[0]), "all are counted");

@@ -126,20 +126,14 @@ static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
 
 /* ---- Commands that run alone ---- */
 
-static struct base_bytes number_word(uint32_t number, char text[BASE_NUMBER_SIZE_MAX])
-{
-    return base_bytes_of(text, base_number_write(number, text));
-}
-
 /* A second run would undo the first. The cluster counts its swaps, so the count tells whether one has run. */
 static enum admin_follow_outcome swap_run(struct admin_follow_site *site,
                                           const struct admin_effect *effect,
                                           struct admin_follow_position *next)
 {
-    char a[BASE_NUMBER_SIZE_MAX], b[BASE_NUMBER_SIZE_MAX];
     const struct base_bytes words[] = {base_bytes_text("SWAPDB"),
-                                       number_word(effect->databases[0], a),
-                                       number_word(effect->databases[1], b)};
+                                       ADMIN_NUMBER_WORD(effect->databases[0]),
+                                       ADMIN_NUMBER_WORD(effect->databases[1])};
     const struct admin_follow_stream *stream = &site->position.streams[0];
     const uint64_t offset = stream->offset, swaps = next->swaps++;
     TORC_ASSERT(next->count == 1);

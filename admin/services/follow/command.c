@@ -1,7 +1,5 @@
 #include "admin/services/follow/command.h"
 
-#include <stdlib.h>
-
 #include "admin/cli/directory.h"
 #include "admin/cli/report.h"
 #include "admin/client/name_wait.h"

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "admin/services/follow/effect.h"
 #include "lib/base/assert.h"
 #include "lib/base/slice.h"
 
@@ -102,11 +103,6 @@ static void names_drop(struct admin_contents *contents, size_t count)
 
 /* ---- Reads ---- */
 
-static struct base_bytes number_word(uint64_t number, char text[BASE_NUMBER_SIZE_MAX])
-{
-    return base_bytes_of(text, base_number_write((int64_t)number, text));
-}
-
 static void word_add(struct admin_contents *contents, struct base_bytes word)
 {
     size_t at = 0;
@@ -124,11 +120,12 @@ static void word_add(struct admin_contents *contents, struct base_bytes word)
     else if (base_slice_is(word, "cursor"))
         word = base_builder_bytes(&contents->cursor);
     else if (base_slice_is(word, "count"))
-        word = number_word(contents->asked, contents->numbers[0]);
+        word = admin_number_word((int64_t)contents->asked, contents->numbers[0]);
     else if (base_slice_is(word, "first"))
-        word = number_word(contents->index, contents->numbers[0]);
+        word = admin_number_word((int64_t)contents->index, contents->numbers[0]);
     else if (base_slice_is(word, "last"))
-        word = number_word(contents->index + contents->asked - 1, contents->numbers[1]);
+        word = admin_number_word((int64_t)(contents->index + contents->asked - 1),
+                                 contents->numbers[1]);
     base_builder_append(&contents->words, base_bytes_of(&word, sizeof(word)));
 }
 

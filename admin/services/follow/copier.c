@@ -52,11 +52,10 @@ static enum admin_follow_outcome copy_discard(struct copier_primary *primary, co
         return ADMIN_FOLLOW_DONE;
     admin_progress_break(&copier->progress);
     if (copier->follower->wish->is_alone && copier->has_passed) {
-        ADMIN_STORE(
-            copier->site->trouble,
-            "the copy of %s may be stale: %s. Stop its writers and run this command again, or "
-            "use --follow",
-            server_of(primary)->name, reason);
+        ADMIN_STORE(copier->site->trouble,
+                    "the copy of %s may be stale: %s. Stop its writers and run this command again, "
+                    "or use --follow",
+                    server_of(primary)->name, reason);
         return ADMIN_FOLLOW_STOPPED;
     }
     admin_service_log(BASE_LOG_WARN, "import_trouble", "all keys of %s must be copied again: %s",
@@ -456,10 +455,9 @@ static enum admin_follow_outcome alone_run(struct copier *copier)
         i++;
     }
     ADMIN_STORE(copier->site->trouble, "%s",
-                admin_is_interrupted()
-                    ? "interrupted"
-                    : "the source is still being written. Stop its writers and run "
-                      "this command again, or use --follow");
+                admin_is_interrupted() ? "interrupted"
+                                       : "the source is still being written. Stop its writers and "
+                                         "run this command again, or use --follow");
     return ADMIN_FOLLOW_STOPPED;
 }
 

@@ -203,7 +203,6 @@ static struct rewording rewording_of(const struct base_bytes *words, size_t coun
 
 void admin_effect_write(const struct base_bytes *words, size_t count, struct base_builder *out)
 {
-    char text[BASE_NUMBER_SIZE_MAX];
     const struct rewording rewording = rewording_of(words, count);
     router_reply_array(out, count - 2 * rewording.dropped_count);
     router_reply_bulk(out, name_of(words[0]));
@@ -215,8 +214,7 @@ void admin_effect_write(const struct base_bytes *words, size_t count, struct bas
         } else if (i == rewording.expiry && base_number_read(words[i], &time) &&
                    time > rewording.expiry_max) {
             /* The times of fields end sooner than in Valkey. The import of the snapshot moves them in the same way. */
-            router_reply_bulk(out,
-                              base_bytes_of(text, base_number_write(rewording.expiry_max, text)));
+            router_reply_bulk(out, ADMIN_NUMBER_WORD(rewording.expiry_max));
         } else {
             router_reply_bulk(out, words[i]);
         }
@@ -225,10 +223,9 @@ void admin_effect_write(const struct base_bytes *words, size_t count, struct bas
 
 void admin_effect_write_select(uint32_t database, struct base_builder *out)
 {
-    char number[BASE_NUMBER_SIZE_MAX];
     router_reply_array(out, 2);
     router_reply_bulk(out, base_bytes_text("SELECT"));
-    router_reply_bulk(out, base_bytes_of(number, base_number_write(database, number)));
+    router_reply_bulk(out, ADMIN_NUMBER_WORD(database));
 }
 
 bool admin_effect_is_known(struct base_bytes name)

@@ -6,6 +6,7 @@
 #define TORC_ADMIN_SERVICES_FOLLOW_EFFECT_H
 
 #include "lib/base/builder.h"
+#include "lib/base/number.h"
 
 enum admin_effect_kind {
     ADMIN_EFFECT_NONE,    /* It changes no data. */
@@ -38,5 +39,13 @@ void admin_effect_write_select(uint32_t database, struct base_builder *out);
 
 /* Whether a source may run the command of this name, such as "set" or "xgroup|create". */
 bool admin_effect_is_known(struct base_bytes name);
+
+/* A number as a word of a command. Its bytes live until the end of the caller's block. */
+#define ADMIN_NUMBER_WORD(number)                                                                  \
+    admin_number_word((int64_t)(number), (char[BASE_NUMBER_SIZE_MAX]){})
+static inline struct base_bytes admin_number_word(int64_t number, char text[BASE_NUMBER_SIZE_MAX])
+{
+    return base_bytes_of(text, base_number_write(number, text));
+}
 
 #endif /* TORC_ADMIN_SERVICES_FOLLOW_EFFECT_H */

@@ -13,7 +13,6 @@
 #include "admin/configure/settings/commands.h"
 #include "admin/services/follow/finish_int.h"
 #include "lib/base/key.h"
-#include "lib/base/slice.h"
 
 enum {
     QUIET_MS = 1000, /* Without a pause, the source must have had no write for so long. */
@@ -131,9 +130,8 @@ static int follower_await(struct finish *finish, bool wants_quiet)
             return admin_fail("interrupted. " CLOSED);
         if (now_ms - moved_ms > STALL_MS)
             return admin_fail(
-                "the cluster lacks the last %s of the source's writes, and has got "
-                "none for 30 s. Does `import --follow` still run? `torc-admin status` "
-                "may say more. " CLOSED,
+                "the cluster lacks the last %s of the source's writes, and has got none for 30 s. "
+                "Does `import --follow` still run? `torc-admin status` may say more. " CLOSED,
                 admin_bytes(left).text);
         if (now_ms - told_ms >= CLOSE_MS) {
             const char *trouble = now_ms - moved_ms >= CLOSE_MS / 2
@@ -353,12 +351,11 @@ static int conclude(struct finish *finish, uint64_t began_ms)
         }
     }
     if (finish->paused_ms != 0)
-        fprintf(
-            out,
-            "The source's writers are paused until %s. The source then runs their waiting "
-            "writes, and these never reach the cluster. So move all clients, or shut the source "
-            "down, before that time.\n",
-            admin_date(pause_end_ms, "the end of the pause").text);
+        fprintf(out,
+                "The source's writers are paused until %s. The source then runs their waiting "
+                "writes, and these never reach the cluster. So move all clients, or shut the "
+                "source down, before that time.\n",
+                admin_date(pause_end_ms, "the end of the pause").text);
     if (admin_is_json)
         admin_json_print(ADMIN_JSON("keys", admin_json_number(true, finish->keys), "sampled",
                                     admin_json_number(true, finish->sampled), "fetched",

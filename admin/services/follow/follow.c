@@ -197,16 +197,14 @@ static int spool_check(const struct follower *follower, size_t index)
     if (spool.spool_id == stream->spool_id)
         return 0;
     if (stream->stage >= ADMIN_FOLLOW_LOADING)
-        return admin_fail(
-            "the cluster has keys from another spool than %s, so nothing was changed. "
-            "Name the spool with which the import began, or " RESTART_ADVICE,
-            follower->wish->spool);
+        return admin_fail("the cluster has keys from another spool than %s, so nothing was "
+                          "changed. Name the spool with which the import began, or " RESTART_ADVICE,
+                          follower->wish->spool);
     if (spool.spool_id != 0 &&
         (!spool.has_snapshot || !admin_follow_is_marked(follower->site.view)))
-        return admin_fail(
-            "%s has the spool of another import, so nothing was changed. Name another "
-            "directory, or add --restart, which deletes that spool",
-            follower->wish->spool);
+        return admin_fail("%s has the spool of another import, so nothing was changed. Name "
+                          "another directory, or add --restart, which deletes that spool",
+                          follower->wish->spool);
     return 0;
 }
 

@@ -92,11 +92,6 @@ void admin_key_copy_fini(struct admin_key_copy *copy)
 
 /* ---- Words ---- */
 
-static struct base_bytes number_word(uint64_t number, char text[BASE_NUMBER_SIZE_MAX])
-{
-    return base_bytes_of(text, base_number_write((int64_t)number, text));
-}
-
 static void word_push(struct admin_key_copy *copy, struct base_bytes word)
 {
     base_builder_append(&copy->words, base_bytes_of(&word, sizeof(word)));
@@ -106,7 +101,7 @@ static void word_add(struct admin_key_copy *copy, struct base_bytes word)
 {
     struct admin_source_reply pairs = copy->items, field, value;
     if (base_slice_is(word, "fields")) {
-        word_push(copy, number_word((uint64_t)pairs.number / 2, copy->numbers[0]));
+        word_push(copy, admin_number_word(pairs.number / 2, copy->numbers[0]));
         while (admin_source_reply_next(&pairs, &field) && admin_source_reply_next(&pairs, &value))
             word_push(copy, field.text);
         return;
@@ -120,13 +115,13 @@ static void word_add(struct admin_key_copy *copy, struct base_bytes word)
     else if (base_slice_is(word, "cursor"))
         word = base_builder_bytes(&copy->cursor);
     else if (base_slice_is(word, "count"))
-        word = number_word(copy->count, copy->numbers[0]);
+        word = admin_number_word((int64_t)copy->count, copy->numbers[0]);
     else if (base_slice_is(word, "first"))
-        word = number_word(copy->index, copy->numbers[0]);
+        word = admin_number_word((int64_t)copy->index, copy->numbers[0]);
     else if (base_slice_is(word, "last"))
-        word = number_word(copy->index + copy->count - 1, copy->numbers[1]);
+        word = admin_number_word((int64_t)(copy->index + copy->count - 1), copy->numbers[1]);
     else if (base_slice_is(word, "expiry"))
-        word = number_word((uint64_t)copy->expiry_ms, copy->numbers[0]);
+        word = admin_number_word(copy->expiry_ms, copy->numbers[0]);
     word_push(copy, word);
 }
 
@@ -321,15 +316,14 @@ static enum step scan_take(struct admin_key_copy *copy, const struct admin_copy_
 static enum step field_expiries_take(struct admin_key_copy *copy, struct admin_source_reply times,
                                      struct base_builder *out)
 {
-    char text[BASE_NUMBER_SIZE_MAX];
     struct admin_source_reply pairs = copy->items, field, value, time;
     while (admin_source_reply_next(&pairs, &field) && admin_source_reply_next(&pairs, &value) &&
            admin_source_reply_next(&times, &time)) {
         if (time.number == NO_KEY) /* The field has just expired. */
             command_write(copy, out, "HDEL key ?", field.text);
         else if (time.number >= 0)
-            command_write(copy, out, "HPEXPIREAT key ? FIELDS 1 ?",
-                          number_word((uint64_t)time.number, text), field.text);
+            command_write(copy, out, "HPEXPIREAT key ? FIELDS 1 ?", ADMIN_NUMBER_WORD(time.number),
+                          field.text);
     }
     return scan_continue(copy, out);
 }
@@ -380,7 +374,6 @@ static bool range_continues(struct admin_key_copy *copy, struct admin_source_rep
 static enum step pending_take(struct admin_key_copy *copy, struct admin_source_reply page,
                               struct base_builder *out)
 {
-    char texts[2][BASE_NUMBER_SIZE_MAX];
     struct admin_source_reply rest = page, entry, id, consumer, idle, deliveries;
     while (admin_source_reply_next(&rest, &entry)) {
         if (!admin_source_reply_next(&entry, &id) || !admin_source_reply_next(&entry, &consumer) ||
@@ -388,14 +381,13 @@ static enum step pending_take(struct admin_key_copy *copy, struct admin_source_r
             !admin_source_reply_next(&entry, &deliveries))
             return FAILED;
         command_write(copy, out, "XADD key ? - -", id.text);
-        const struct base_bytes count = number_word((uint64_t)deliveries.number, texts[1]);
+        const struct base_bytes count = ADMIN_NUMBER_WORD(deliveries.number);
         if (idle.number < 0) /* XNACK has released the entry. */
             command_write(copy, out, "XNACK key group FAIL IDS 1 ? RETRYCOUNT ? FORCE", id.text,
                           count);
         else
             command_write(copy, out, "XCLAIM key group ? 0 ? IDLE ? RETRYCOUNT ? FORCE JUSTID",
-                          consumer.text, id.text, number_word((uint64_t)idle.number, texts[0]),
-                          count);
+                          consumer.text, id.text, ADMIN_NUMBER_WORD(idle.number), count);
         cursor_set(copy, "(", id.text);
     }
     if (range_continues(copy, page))
@@ -438,7 +430,6 @@ static bool id_is_below(struct base_bytes id, struct base_bytes other)
 static enum step head_take(struct admin_key_copy *copy, struct admin_source_reply head,
                            struct base_builder *out)
 {
-    char text[BASE_NUMBER_SIZE_MAX];
     const struct base_bytes last = admin_source_reply_field(head, "last-generated-id").text;
     const struct admin_source_reply added = admin_source_reply_field(head, "entries-added");
     const bool has_counts = added.type == ADMIN_SOURCE_INTEGER;
@@ -449,7 +440,7 @@ static enum step head_take(struct admin_key_copy *copy, struct admin_source_repl
     if (id_is_below(last, top) || count < copy->index)
         return abandon(copy, out);
     command_write(copy, out, "XSETID key ? ENTRIESADDED ? MAXDELETEDID ?", last,
-                  number_word(count, text),
+                  ADMIN_NUMBER_WORD(count),
                   has_counts ? admin_source_reply_field(head, "max-deleted-entry-id").text
                              : base_bytes_text("0-0"));
     while (admin_source_reply_next(&groups, &group)) {
@@ -457,7 +448,7 @@ static enum step head_take(struct admin_key_copy *copy, struct admin_source_repl
         command_write(copy, out, "XGROUP SETID key ? ? ENTRIESREAD ?",
                       admin_source_reply_field(group, "name").text,
                       admin_source_reply_field(group, "last-delivered-id").text,
-                      read.type == ADMIN_SOURCE_INTEGER ? number_word((uint64_t)read.number, text)
+                      read.type == ADMIN_SOURCE_INTEGER ? ADMIN_NUMBER_WORD(read.number)
                                                         : base_bytes_text("-1"));
     }
     return conclude(copy, out);

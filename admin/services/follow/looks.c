@@ -131,11 +131,10 @@ static int unreachable_report(const struct finish *finish, enum torc_status stat
     /* A server that misses a client certificate may just reset the connection. */
     if (finish->wish->source.tls != NULL)
         admin_append(error, ADMIN_SOURCE_ERROR_SIZE, ". " SAME_OPTIONS);
-    return admin_fail(
-        "%s. " CLOSED
-        ", since only the source can confirm that no write is missing. If the source is gone "
-        "for good, `torc-admin loading end` opens the cluster as it is",
-        error);
+    return admin_fail("%s. " CLOSED
+                      ", since only the source can confirm that no write is missing. If the source "
+                      "is gone for good, `torc-admin loading end` opens the cluster as it is",
+                      error);
 }
 
 /* Logs in as the follower does, which also accepts a certificate for the host of its command line. */

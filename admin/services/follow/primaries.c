@@ -30,11 +30,10 @@ enum torc_status admin_primaries_find(const struct admin_source *source,
         layout->primaries[0] = given;
     if (status != TORC_OK || layout->count <= ADMIN_FOLLOW_PRIMARIES_MAX)
         return status;
-    admin_store(
-        error, ADMIN_SOURCE_ERROR_SIZE,
-        "the Redis Cluster has %zu primaries, and --follow takes up to %d. Stop the writers, "
-        "and import without --follow",
-        layout->count, ADMIN_FOLLOW_PRIMARIES_MAX);
+    admin_store(error, ADMIN_SOURCE_ERROR_SIZE,
+                "the Redis Cluster has %zu primaries, and --follow takes up to %d. Stop the "
+                "writers, and import without --follow",
+                layout->count, ADMIN_FOLLOW_PRIMARIES_MAX);
     return TORC_TOO_LARGE;
 }
 

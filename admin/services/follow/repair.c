@@ -16,7 +16,6 @@
 #include "lib/base/deadline.h"
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
-#include "lib/base/number.h"
 #include "lib/base/slice.h"
 
 enum {
@@ -229,7 +228,6 @@ static void contents_compare(struct repair *repair)
 static bool replacement_write(struct repair *repair, const struct key *key,
                               struct base_builder *out)
 {
-    char time[BASE_NUMBER_SIZE_MAX];
     struct admin_source_reply payload;
     const struct admin_follow_command dump = command_of(key, "DUMP"), del = command_of(key, "DEL");
     if (!database_select(repair, key))
@@ -239,7 +237,7 @@ static bool replacement_write(struct repair *repair, const struct key *key,
     const struct base_bytes restore[] = {
         base_bytes_text("RESTORE"),
         base_builder_bytes(&key->name),
-        base_bytes_of(time, base_number_write(key->their_expiry > 0 ? key->their_expiry : 0, time)),
+        ADMIN_NUMBER_WORD(key->their_expiry > 0 ? key->their_expiry : 0),
         payload.text,
         base_bytes_text("REPLACE"),
         base_bytes_text("ABSTTL")};

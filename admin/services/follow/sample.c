@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/services/follow/effect.h"
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
 #include "lib/base/key.h"
@@ -125,8 +126,7 @@ static void text_add(struct base_builder *out, struct base_bytes text)
 
 static void number_add(struct base_builder *out, int64_t number)
 {
-    char text[BASE_NUMBER_SIZE_MAX];
-    text_add(out, base_bytes_of(text, base_number_write(number, text)));
+    text_add(out, ADMIN_NUMBER_WORD(number));
 }
 
 static bool text_next(struct base_bytes *rest, struct base_bytes *ret_text)
@@ -424,18 +424,15 @@ static enum torc_status names_compare(struct sample *sample, struct base_bytes *
 /* SCAN goes by the hashes of names, so its first keys are as good a sample as any. */
 static enum torc_status database_compare(struct sample *sample)
 {
-    char number[BASE_NUMBER_SIZE_MAX], count[BASE_NUMBER_SIZE_MAX];
     struct admin_text cursor = {"0"};
-    const struct base_bytes select[] = {
-        base_bytes_text("SELECT"),
-        base_bytes_of(number, base_number_write(sample->database, number))};
+    const struct base_bytes select[] = {base_bytes_text("SELECT"),
+                                        ADMIN_NUMBER_WORD(sample->database)};
     /* The link begins in database 0, and some users may not select. */
     enum torc_status status =
         sample->database == 0 ? TORC_OK : source_ask(sample, select, 2, &sample->keys);
     do {
-        const struct base_bytes scan[] = {
-            base_bytes_text("SCAN"), base_bytes_text(cursor.text), base_bytes_text("COUNT"),
-            base_bytes_of(count, base_number_write(SCAN_COUNT, count))};
+        const struct base_bytes scan[] = {base_bytes_text("SCAN"), base_bytes_text(cursor.text),
+                                          base_bytes_text("COUNT"), ADMIN_NUMBER_WORD(SCAN_COUNT)};
         if (status == TORC_OK)
             status = source_ask(sample, scan, 4, &sample->keys);
         struct base_bytes rest = base_builder_bytes(&sample->keys), text;

@@ -1,7 +1,6 @@
 #include "admin/services/frame/log.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "admin/cli/report.h"
 #include "lib/base/log_queue.h"

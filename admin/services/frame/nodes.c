@@ -23,10 +23,9 @@ void admin_service_await_cluster(const struct admin_target *target, void (*warn)
             text = admin_text("waiting for the cluster: the node at %s %s", first->address,
                               first->report == NULL ? first->reason : "has no map");
         else
-            text = admin_text(
-                "waiting for the cluster: it has feature level %u, and serves nobody until "
-                "`torc-admin upgrade` has raised it",
-                status.map->feature_level);
+            text = admin_text("waiting for the cluster: it has feature level %u, and serves nobody "
+                              "until `torc-admin upgrade` has raised it",
+                              status.map->feature_level);
         if (!is_ready && admin_service_warning_is_due(&warned_ms))
             warn(text.text);
         admin_status_free(&status);

@@ -5,7 +5,6 @@
 #define TORC_ADMIN_SERVICES_FRAME_NODES_H
 
 #include "admin/client/target.h"
-#include "ring/cluster/map.h"
 
 /* Returns when a node has a map of a level that serves, however long that takes: a service starts with its machine,
  * perhaps before any node. Meanwhile `warn` gets the text for the log, as often as admin_service_warning_is_due allows. */

@@ -48,9 +48,8 @@ static bool cluster_fits(const struct cluster_map *map, const struct admin_histo
         (void)cut_fail(failure, "the archive has the history of another cluster. Give each "
                                 "cluster an archive of its own");
     else if (admin_history_recoveries(head->recovery) > map->recovery.ended)
-        (void)cut_fail(failure,
-                       "the archive has points from after a recovery that these nodes have "
-                       "missed. Name the nodes of the recovered cluster");
+        (void)cut_fail(failure, "the archive has points from after a recovery that these nodes "
+                                "have missed. Name the nodes of the recovered cluster");
     return failure->text[0] == '\0';
 }
 

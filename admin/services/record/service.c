@@ -17,7 +17,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/entropy.h"
 #include "lib/base/hash.h"
-#include "lib/base/units.h"
 
 enum {
     GOES_ON = -1, /* In the place of an exit status. */

@@ -80,9 +80,8 @@ static void *prune(void *context)
 
 /* ---- The scrubber ---- */
 
-static uint64_t on_now(void *context)
+static uint64_t on_now(void *)
 {
-    (void)context;
     return admin_now_ms();
 }
 

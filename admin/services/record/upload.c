@@ -45,9 +45,8 @@ void recorder_upload_fini(struct recorder_upload *upload, uint64_t used_size)
     admin_history_packer_fini(&upload->packer);
 }
 
-static bool row_take(void *packer, uint32_t vnode, const struct move_row *row)
+static bool row_take(void *packer, uint32_t, const struct move_row *row)
 {
-    (void)vnode;
     admin_history_packer_add(packer, row);
     return true;
 }

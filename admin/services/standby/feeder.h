@@ -11,7 +11,6 @@
 #include "admin/client/requests.h"
 #include "ring/cluster/map.h"
 #include "shard/machine/format/load_items.h"
-#include "lib/wire/body.h"
 
 struct admin_feeder_config {
     const struct base_allocator *allocator;

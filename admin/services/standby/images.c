@@ -199,9 +199,8 @@ static bool plan_load(struct plan *plan, const struct admin_position *position)
 
 /* ---- Checking ---- */
 
-static bool row_skip(void *context, uint32_t vnode, const struct move_row *row)
+static bool row_skip(void *context, uint32_t, const struct move_row *)
 {
-    (void)vnode, (void)row;
     return loader_breathe(((struct plan *)context)->loader);
 }
 

@@ -2,7 +2,6 @@
 #include "admin/services/standby/loader.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 
 #include "admin/cli/text.h"
 #include "admin/data/points/lineage.h"
@@ -353,12 +352,11 @@ enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader, 
     uint64_t lag_ms = admin_loader_clock_lag_ms(loader, clock);
     loader->status = ADMIN_LOADER_OK;
     if (lag_ms > ADMIN_LOADER_CLOCK_WAIT_MAX_MS)
-        loader_fail(
-            loader, ADMIN_LOADER_FAILED,
-            "the source's clocks were %" PRIu64 " s ahead of the standby's present ones, so a "
-            "new collection could get the id of an old one. Wait for so long, or restore the "
-            "archive into another cluster",
-            lag_ms / 1000);
+        loader_fail(loader, ADMIN_LOADER_FAILED,
+                    "the source's clocks were %" PRIu64
+                    " s ahead of the standby's present ones, so a new collection could get the id "
+                    "of an old one. Wait for so long, or restore the archive into another cluster",
+                    lag_ms / 1000);
     return loader->status;
 }
 

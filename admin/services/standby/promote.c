@@ -267,11 +267,10 @@ static void plan_print(const struct promotion *promotion)
                    "This cluster stops being a standby, and the source stays open. Keep the "
                    "source's clients away from this cluster, since both take writes.");
     else if (newest->number != 0 && newest->feature_level < CLUSTER_LEVEL_SAFE)
-        admin_harm(
-            ADMIN_DELETES_DATA,
-            "All later writes of the source are lost. The source has feature level %u, so it "
-            "does not close by itself. Keep clients away from it.",
-            newest->feature_level);
+        admin_harm(ADMIN_DELETES_DATA,
+                   "All later writes of the source are lost. The source has feature level %u, so "
+                   "it does not close by itself. Keep clients away from it.",
+                   newest->feature_level);
     else
         admin_harm(ADMIN_DELETES_DATA,
                    "All later writes of the source are lost. The source closes as soon as its "
@@ -316,13 +315,11 @@ static int reach(struct promotion *promotion)
         return loss_refuse(admin_loader_failure(site->loader));
     if (site->input.reader != NULL)
         return admin_fail(
-            "the standby has not reached a point, so it is not promoted: %s. Fix that "
-            "cause, and try again. --as-is may still work, if no shard has begun with the next "
-            "point",
+            "the standby has not reached a point, so it is not promoted: %s. Fix that cause, and "
+            "try again. --as-is may still work, if no shard has begun with the next point",
             admin_loader_failure(site->loader));
-    return admin_fail("the standby is between two points, so it cannot be promoted: %s; %s. "
-                      "Try again when the archive can be read, or on the machine that has the "
-                      "spool %s",
+    return admin_fail("the standby is between two points, so it cannot be promoted: %s; %s. Try "
+                      "again when the archive can be read, or on the machine that has the spool %s",
                       admin_loader_failure(site->loader), site->archive_failure,
                       site->standby->position.spool);
 }

@@ -172,9 +172,8 @@ void admin_site_check_trust(const struct admin_site *site, const char *profile,
 
 /* ---- The loader's configuration ---- */
 
-static uint64_t on_now(void *context)
+static uint64_t on_now(void *)
 {
-    (void)context;
     return admin_now_ms();
 }
 
@@ -275,11 +274,10 @@ static int name_make(const char *location, bool is_path, char ret_name[ADMIN_POS
     bool fits = location[0] != '\0' && size < ADMIN_POSITION_TEXT_SIZE;
     for (const char *at = ret_name; fits && *at != '\0'; at++)
         fits = (uint8_t)*at >= ' ' && *at != 0x7f;
-    return fits
-               ? 0
-               : admin_refuse("the name of an archive or a spool has 1 to %d bytes, and no control "
-                              "characters",
-                              ADMIN_POSITION_TEXT_SIZE - 1);
+    return fits ? 0
+                : admin_refuse("the name of an archive or a spool has 1 to %d bytes, and no "
+                               "control characters",
+                               ADMIN_POSITION_TEXT_SIZE - 1);
 }
 
 int admin_site_name_archive(const char *location, char ret_name[ADMIN_POSITION_TEXT_SIZE])

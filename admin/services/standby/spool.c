@@ -122,9 +122,8 @@ bool admin_standby_spool_read(struct admin_standby_spool *spool, uint64_t part,
     return true;
 }
 
-static bool part_delete(void *objects, const char *name, uint64_t size)
+static bool part_delete(void *objects, const char *name, uint64_t)
 {
-    (void)size;
     return admin_objects_delete(objects, name) == ADMIN_OBJECTS_OK;
 }
 

@@ -82,9 +82,8 @@ enum admin_loader_status admin_loader_step(struct admin_loader *loader,
 
 /* ---- A dry run ---- */
 
-static bool row_skip(void *loader, uint32_t vnode, const struct move_row *row)
+static bool row_skip(void *loader, uint32_t, const struct move_row *)
 {
-    (void)vnode, (void)row;
     return loader_breathe(loader);
 }
 

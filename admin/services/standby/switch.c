@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/cli/directory.h"
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -60,16 +61,11 @@ static struct admin_site *enter(struct end *end)
     return admin_keys_load(end->where.dir) == 0 ? &end->site : NULL;
 }
 
-static bool has_file(const char *dir, const char *name)
-{
-    return access(admin_path(dir, name).text, F_OK) == 0;
-}
-
 static int end_open(struct end *end)
 {
     struct stat found;
     bool is_dir = stat(end->name, &found) == 0 && S_ISDIR(found.st_mode);
-    if (is_dir && has_file(end->name, "cluster.json")) {
+    if (is_dir && admin_has_file(end->name, "cluster.json")) {
         end->option = "--dir";
         end->where.dir = end->name;
     } else if (is_dir || strchr(end->name, ':') == NULL) {

@@ -10,9 +10,8 @@
 
 enum { LOSSES_SHOWN_MAX = 1000, LOSS_SIZE_SHOWN_MAX = 500 };
 
-static bool size_add(void *context, uint64_t number, const struct admin_history_summary *summary)
+static bool size_add(void *context, uint64_t, const struct admin_history_summary *summary)
 {
-    (void)number;
     *(uint64_t *)context += summary != NULL ? summary->changes_size : 0;
     return true;
 }

@@ -38,10 +38,9 @@ struct feed {
 
 /* ---- The table of databases ---- */
 
-static bool table_take(void *context, uint32_t vnode, const struct move_row *row)
+static bool table_take(void *context, uint32_t, const struct move_row *row)
 {
     struct feed *feed = context;
-    (void)vnode;
     if (base_key_read(row->key).kind != BASE_KEY_TABLE)
         return true;
     feed->next_table = (struct shard_database_table){.count = 0};

@@ -139,10 +139,8 @@ int admin_history_at_read(const char *at, uint64_t point, struct admin_history_m
     return 0;
 }
 
-static bool complete_take(void *context, uint64_t number,
-                          const struct admin_history_summary *summary)
+static bool complete_take(void *context, uint64_t, const struct admin_history_summary *summary)
 {
-    (void)number;
     if (summary == NULL || summary->vnodes_missing > 0)
         return true;
     *(struct admin_history_summary *)context = *summary;

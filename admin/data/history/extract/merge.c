@@ -34,11 +34,10 @@ struct merge {
 
 /* ---- Reading ---- */
 
-static bool row_add(void *context, uint32_t vnode, const struct move_row *row)
+static bool row_add(void *context, uint32_t, const struct move_row *row)
 {
     struct merge *merge = context;
     enum base_key_kind kind = base_key_read(row->key).kind;
-    (void)vnode;
     if (merge->how.salvage != NULL && kind == BASE_KEY_TABLE && row->present) {
         merge->table_key.size = merge->table.size = 0;
         base_builder_append(&merge->table_key, row->key);

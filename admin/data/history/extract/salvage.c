@@ -184,9 +184,8 @@ static bool point_begin(void *context, const struct admin_history_point *point)
     return walk->visitor->begin(walk->visitor->context, point);
 }
 
-static bool is_empty(void *context, uint64_t number, const struct admin_history_summary *summary)
+static bool is_empty(void *, uint64_t, const struct admin_history_summary *summary)
 {
-    (void)context, (void)number;
     return summary != NULL && summary->changes_size == 0;
 }
 

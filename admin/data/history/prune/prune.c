@@ -187,40 +187,36 @@ static bool object_delete(struct admin_history_pruner *pruner, const char *name)
 }
 
 /* The next three end their list at the first object that stays. They pass over names that no archive has. */
-static bool old_marker_take(void *context, const char *name, uint64_t size)
+static bool old_marker_take(void *context, const char *name, uint64_t)
 {
     struct admin_history_pruner *pruner = context;
     struct admin_history_kept kept;
-    (void)size;
     return !admin_history_kept_name_read(name, &kept) ||
            (!pruner->lacks_marker && kept.oldest < pruner->span.kept.oldest &&
             object_delete(pruner, name));
 }
 
-static bool old_rows_take(void *context, const char *name, uint64_t size)
+static bool old_rows_take(void *context, const char *name, uint64_t)
 {
     struct admin_history_pruner *pruner = context;
     struct admin_history_object object;
-    (void)size;
     return !admin_history_object_name_read(name, &object) ||
            (object.point < pruner->span.kept.floor && object_delete(pruner, name));
 }
 
-static bool old_point_take(void *context, const char *name, uint64_t size)
+static bool old_point_take(void *context, const char *name, uint64_t)
 {
     struct admin_history_pruner *pruner = context;
     uint64_t number;
-    (void)size;
     return !admin_history_point_name_read(name, &number) ||
            (number < admin_history_first_point(pruner->span.kept) && object_delete(pruner, name));
 }
 
 /* Changes are a leftover if their point was made by another try. No point will ever list them. */
-static bool leftover_take(void *context, const char *name, uint64_t size)
+static bool leftover_take(void *context, const char *name, uint64_t)
 {
     struct admin_history_pruner *pruner = context;
     struct admin_history_object object;
-    (void)size;
     if (!admin_history_object_name_read(name, &object) || object.stream != ADMIN_HISTORY_CHANGES)
         return true;
     if (object.point > pruner->span.newest)

@@ -16,11 +16,10 @@ static struct admin_history_name name_of(uint64_t change, uint64_t keep_ms)
     return name;
 }
 
-static bool name_take(void *context, const char *name, uint64_t size)
+static bool name_take(void *context, const char *name, uint64_t)
 {
     struct admin_history_retention *found = context;
     char *end;
-    (void)size;
     uint64_t change = strtoull(name + strlen(FOLDER), &end, 10);
     uint64_t keep_ms = *end == '-' ? strtoull(end + 1, NULL, 10) : 0;
     if (keep_ms != 0 && change < ADMIN_HISTORY_NUMBER_MAX &&

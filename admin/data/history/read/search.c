@@ -14,28 +14,25 @@ struct listing {
     uint32_t count, count_max;
 };
 
-static bool take_kept(void *context, const char *name, uint64_t size)
+static bool take_kept(void *context, const char *name, uint64_t)
 {
     struct listing *listing = context;
-    (void)size;
     (void)admin_history_kept_name_read(name, &listing->kept);
     return true;
 }
 
-static bool take_point(void *context, const char *name, uint64_t size)
+static bool take_point(void *context, const char *name, uint64_t)
 {
     struct listing *listing = context;
-    (void)size;
     listing->count += admin_history_point_name_read(name, &listing->number);
     return listing->count < listing->count_max;
 }
 
 /* Notes the number before the folder's first one, if that is higher. */
-static bool take_folder(void *context, const char *name, uint64_t size)
+static bool take_folder(void *context, const char *name, uint64_t)
 {
     struct listing *listing = context;
     uint64_t first;
-    (void)size;
     if (admin_history_folder_name_read(name, &first) && first > listing->number)
         listing->number = first - 1;
     return true;

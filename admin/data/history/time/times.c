@@ -112,12 +112,11 @@ static const char *local_to_unix(uint64_t wall_ms, uint64_t *ret_ms)
         *ret_ms = unix_ms;
         count++;
     }
-    return count == 1 ? NULL
-           : count == 0
-               ? "does not exist in this machine's zone, whose clocks skipped it. Add a "
-                 "zone, such as Z or +01:00"
-               : "occurs twice in this machine's zone, whose clocks went back. Add a zone, "
-                 "such as Z or +01:00";
+    return count == 1   ? NULL
+           : count == 0 ? "does not exist in this machine's zone, whose clocks skipped it. Add a "
+                          "zone, such as Z or +01:00"
+                        : "occurs twice in this machine's zone, whose clocks went back. Add a "
+                          "zone, such as Z or +01:00";
 }
 
 static const char *date_to_unix(const struct date *date, uint64_t *ret_ms)

@@ -1,3 +1,4 @@
+#include "admin/cli/directory.h"
 #include "admin/install/rotate/folder.h"
 
 #include "tests/unit/admin/install/cluster/fixture.h"
@@ -8,7 +9,7 @@ Test(rotation_folder, steps_are_counted_until_the_folder_is_deleted)
 {
     profile_begin();
     cr_assert(admin_rotate_folder_open(&folder, "prod", "keys") == 0 && folder.taken == 0);
-    cr_assert_not(admin_rotate_exists("prod", "rotation-keys"));
+    cr_assert_not(admin_has_file("prod", "rotation-keys"));
     cr_assert_eq(admin_rotate_folder_make(&folder), 0);
     cr_assert_eq(admin_rotate_keep_old(&folder, "admin.key"), 0);
     cr_assert_eq(admin_rotate_keep_old(&folder, "missing.key"), 0);
@@ -16,8 +17,8 @@ Test(rotation_folder, steps_are_counted_until_the_folder_is_deleted)
     cr_assert(admin_rotate_folder_advance(&folder, false) == 0 && folder.taken == 1);
     cr_assert_eq(hash_of("prod/rotation-keys/step"), base_hash(base_bytes_text("1\n")));
     cr_assert_eq(admin_rotate_folder_advance(&folder, true), 0);
-    cr_assert_not(admin_rotate_exists("prod", "rotation-keys"));
-    cr_assert_not(admin_rotate_exists("prod", "rotation-keys.ended"));
+    cr_assert_not(admin_has_file("prod", "rotation-keys"));
+    cr_assert_not(admin_has_file("prod", "rotation-keys.ended"));
 }
 
 Test(rotation_folder, two_commands_do_not_share_a_profile)

@@ -35,7 +35,7 @@ void admin_table_add(struct admin_table *table, const char *format, ...)
 /* Prints nothing if there is no row. Frees the table. */
 void admin_table_print(struct admin_table *table, FILE *out);
 
-/* What a command lists. It adds each item to both forms, and admin_listing_print shows the one that is asked for. */
+/* A command adds each item to both forms of its listing, and admin_listing_print shows the one that is asked for. */
 struct admin_listing {
     struct admin_table table;
     json_t *items;

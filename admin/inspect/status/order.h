@@ -28,7 +28,7 @@ struct admin_order_progress {
     enum order_wait wait; /* NONE also if this version does not know the name. */
     uint32_t subject;
     uint64_t bytes_left, left_ms, waited_ms; /* 0: not known. */
-    bool is_for_nodes, keeps_shards;         /* What kind of order it is. */
+    bool is_for_nodes, keeps_shards;         /* These tell the kind of the order. */
     bool is_blocked;
     bool lacks_room; /* Some copies wait for room, while others may continue. */
 };

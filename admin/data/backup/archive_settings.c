@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "admin/cli/json.h"
+#include "admin/cli/text.h"
 #include "admin/client/indexes.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
@@ -52,6 +53,10 @@ void admin_archive_settings_write(const struct admin_saved_settings *saved, json
     }
     if (saved->indexes.count > 0)
         ADMIN_JSON_SET(settings, "indexes", indexes_json(&saved->indexes));
+    for (uint32_t i = 0; i < BASE_DATABASES_MAX; i++) {
+        if (saved->quotas[i] != 0)
+            ADMIN_JSON_SET(settings, admin_text("quota_%u", i).text, saved->quotas[i]);
+    }
     ADMIN_JSON_SET(manifest, "settings", settings, "settings_checksum", checksum_of(settings));
 }
 
@@ -95,6 +100,9 @@ bool admin_archive_settings_read(const json_t *manifest, struct admin_saved_sett
         .keyspace_events = number_read(settings, "keyspace_events")};
     if (!json_is_object(settings))
         return settings == NULL && stored_checksum == NULL;
+    for (uint32_t i = 0; i < BASE_DATABASES_MAX; i++)
+        saved->quotas[i] =
+            (uint64_t)admin_json_get_number(settings, admin_text("quota_%u", i).text);
     json_t *checksum = checksum_of(settings);
     bool is_whole = json_equal(checksum, stored_checksum);
     json_decref(checksum);

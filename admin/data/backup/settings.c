@@ -148,6 +148,19 @@ static void indexes_compare(struct comparison *comparison, const struct wire_ind
     }
 }
 
+static void quota_compare(struct comparison *comparison, uint32_t database, uint64_t source,
+                          uint64_t here)
+{
+    char source_text[BASE_UNITS_SIZE] = "0", here_text[BASE_UNITS_SIZE];
+    if (source == here)
+        return;
+    (void)difference_add(comparison, "quota", admin_text("database %u", database).text,
+                         source != 0 ? base_spell_size(source, source_text) : NULL,
+                         here != 0 ? base_spell_size(here, here_text) : NULL);
+    argument_add(comparison, admin_text("quota set %u", database).text, source_text);
+    command_end(comparison);
+}
+
 /* Only a Redis client can change this setting, and the tool knows neither its router nor its password. */
 static const char events_name[] = "notify-keyspace-events";
 
@@ -173,6 +186,8 @@ static struct comparison compare(const struct admin_saved_settings *source,
         for (enum cluster_program program = 0; program < CLUSTER_PROGRAMS; program++)
             lists_compare(&comparison, admin_config_all(program), &source->lists[program],
                           &here->lists[program]);
+        for (uint32_t i = 0; i < BASE_DATABASES_MAX; i++)
+            quota_compare(&comparison, i, source->quotas[i], here->quotas[i]);
         events_compare(&comparison, source->keyspace_events, here->keyspace_events);
         indexes_compare(&comparison, &here->indexes, &source->indexes, true /* are_here */);
         indexes_compare(&comparison, &source->indexes, &here->indexes, false /* are_here */);

@@ -71,6 +71,10 @@ void admin_settings_plan(const struct admin_saved_settings *source, const struct
               &ret_planned->lists[CLUSTER_FOR_ROUTERS]);
     if (replaces || map->keyspace_events == 0)
         ret_planned->keyspace_events = source->keyspace_events;
+    for (size_t i = 0; i < BASE_DATABASES_MAX && map->feature_level >= CLUSTER_LEVEL_SAFE; i++) {
+        if (replaces || ret_planned->quotas[i] == 0)
+            ret_planned->quotas[i] = source->quotas[i];
+    }
     if (replaces)
         indexes->count = 0;
     for (uint32_t i = 0; i < source->indexes.count && indexes->count < WIRE_INDEXES_MAX; i++) {
@@ -127,6 +131,11 @@ bool admin_settings_copy(const struct admin_saved_settings *source, struct admin
     struct admin_saved_list *after = &planned.lists[CLUSTER_FOR_ROUTERS];
     admin_saved_settings_of_map(&view->map, &own);
     admin_settings_plan(source, &view->map, way, &planned);
+    for (size_t i = 0; i < BASE_DATABASES_MAX; i++) {
+        if (planned.quotas[i] != own.quotas[i] &&
+            !store(view, admin_change_quota((uint8_t)i, planned.quotas[i]), ret_text))
+            return false;
+    }
     bool has_limits = memcmp(&planned.limits, &own.limits, sizeof(own.limits)) == 0 &&
                       planned.string_size_max == view->map.settings.string_size_max;
     return (has_limits ||

@@ -1,7 +1,7 @@
 /*
  * admin/data/backup/settings_copy -- gives a cluster the settings of the source of its keys.
  *
- * All that clients can observe is copied: the limits, the notifications, the indexes of names, and each stored setting
+ * All that clients can observe is copied: the limits, quotas, notifications, indexes of names, and each stored setting
  * that only routers have. A setting that nodes have, such as `metrics` or a rate, belongs to a site's machines.
  */
 #ifndef TORC_ADMIN_DATA_BACKUP_SETTINGS_COPY_H

@@ -4,6 +4,7 @@
 
 #include "admin/data/points/numbers.h"
 #include "lib/base/assert.h"
+#include "lib/base/deadline.h"
 
 bool admin_saved_list_add(struct admin_saved_list *list, const char *name, const char *value)
 {
@@ -32,6 +33,7 @@ void admin_saved_settings_of_map(const struct cluster_map *map,
                                                .has_stored = true,
                                                .keyspace_events = map->keyspace_events,
                                                .indexes = map->indexes};
+    memcpy(ret_saved->quotas, map->quotas.bytes, sizeof(ret_saved->quotas));
     for (size_t program = 0; program < CLUSTER_PROGRAMS; program++) {
         const struct cluster_stored_list *list = &map->config.lists[program];
         TORC_ASSERT(list->count <= CLUSTER_CONFIG_SETTINGS_MAX);
@@ -104,6 +106,8 @@ static bool end_get(struct admin_history_input *input, struct admin_saved_settin
         uint64_t size = admin_history_number_get(input);
         saved->string_size_max =
             size <= WIRE_STRING_SIZE_MAX && !input->has_failed ? (uint32_t)size : 0;
+        size = base_earlier(admin_history_number_get(input), BASE_DATABASES_MAX);
+        admin_history_fields_get(input, saved->quotas, size * sizeof(uint64_t));
     }
     return true;
 }
@@ -152,6 +156,9 @@ void admin_history_notes_end(const struct cluster_map *map, const char *cause,
     base_builder_append(notes, base_bytes_of(bytes, size));
     text_put(notes, cause);
     admin_history_number_put(notes, cluster_map_string_size_max(map));
+    if (map->quotas.count > 0)
+        admin_history_number_put(notes, map->quotas.count);
+    admin_history_fields_put(notes, map->quotas.bytes, map->quotas.count * sizeof(uint64_t));
 }
 
 void admin_history_cause_read(const struct admin_history_state *state,

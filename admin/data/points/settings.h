@@ -24,6 +24,7 @@ struct admin_saved_settings {  /* All zero: nothing was saved. */
     uint32_t keyspace_events;
     struct admin_saved_list lists[CLUSTER_PROGRAMS];
     struct wire_indexes indexes;
+    uint64_t quotas[BASE_DATABASES_MAX]; /* In bytes. 0: the database has none. */
 };
 
 /* False: the list is full, or no cluster could store such a name or value. */
@@ -44,8 +45,8 @@ struct base_bytes admin_history_settings_skip(struct base_bytes notes);
 enum { ADMIN_HISTORY_CAUSE_SIZE = 400 };
 
 /* Behind the settings come a u32 count of closed shards and a u32 for each, which the caller appends. This appends the
- * rest: the indexes of names, why a long time before this point has none (or ""), and the longest string. The notes
- * of older recorders may end before any of these. */
+ * rest: the indexes of names, why a long time before this point has none (or ""), the longest string, and any quotas
+ * after their count. The notes of older recorders may end before any of these. */
 void admin_history_notes_end(const struct cluster_map *map, const char *cause,
                              struct base_builder *notes);
 /* Copies the cause, with `?` for bytes that are not printable. "": the point has none. */

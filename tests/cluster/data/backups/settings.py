@@ -10,7 +10,7 @@ from tests.cluster.lib.waiting import wait_until
 
 LONG_KEY = "k" * 6000
 COPIED = {"key_size_max": "8KiB", "slowlog-max-len": "777", "notify-keyspace-events": "xE",
-          "index": "prefix a\\x20b: in database 2"}
+          "index": "prefix a\\x20b: in database 2", "quota": "1GiB"}
 KEPT = {"rebuild_rate_max": "77MiB"}
 
 
@@ -43,6 +43,7 @@ def save(source):
     source.admin("limits", "--key-size-max", "16KiB", "--yes", expect=0)
     source.admin("config", "set", "rebuild_rate_max=77MiB", "slowlog-max-len=777", expect=0)
     source.admin("index", "add", "a b:", "--database", 2, expect=0)
+    source.admin("quota", "set", 3, "1GiB", expect=0)
     source.client().config_set("notify-keyspace-events", "Ex")
     source.client().set(LONG_KEY, "fits")
     source.admin("backup", source.dir / "earlier", expect=0)
@@ -79,6 +80,8 @@ def a_restore_copies_them(target, backup, archive):
 def a_standby_copies_them(source, target, archive):
     target.admin("config", "set", "slowlog-max-len=5", "timeout=99", "--yes", expect=0)
     target.admin("index", "add", "own:", expect=0)
+    target.admin("quota", "set", 3, 0, expect=0)
+    target.admin("quota", "set", 4, "1GiB", expect=0)
     target.client().config_set("notify-keyspace-events", "")
     target.start_service("standby", "follow", archive, "--json")
     target.wait_logged("service", r'"point":\d')

@@ -112,7 +112,16 @@ def backups(folder):
     with Reader(folder, "abcd") as reader:
         reader.create()
         write_users()
+        client("a").delete("user:42")
+        client("a").hset("user:42", mapping={"name": "Grace", "mail": "grace@example.org", "city": "Arlington"})
+        client("a").set("user:47", "Ada")
         reader.step(*steps_under(BACKUPS, "Taking a backup")[0])
+        client("a").hdel("user:42", "mail")
+        client("a").set("user:47", "oops")
+        reader.follow(BACKUPS, "Somebody overwrote data")
+        assert client("a").get("user:47") == b"Ada" and client("a").hlen("user:42") == 3
+        write_users()
+        reader.type("rm -r monday; torc-admin backup monday --profile prod")
         client("a").delete(*list(USERS)[:100])
         reader.follow(BACKUPS, "Somebody deleted data")
         assert has_users(client("a"))

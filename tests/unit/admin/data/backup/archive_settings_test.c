@@ -26,11 +26,13 @@ Test(admin_archive_settings, settings_come_back_and_any_change_is_found)
 {
     saved.has_stored = true;
     saved.keyspace_events = 7;
+    saved.quotas[255] = UINT64_C(1) << 40;
     cr_assert(admin_saved_list_add(&saved.lists[CLUSTER_FOR_ROUTERS], "timeout", "30"));
     char *text = written();
     cr_assert(is_read(text) && found.has_stored && found.keyspace_events == 7);
     cr_assert_arr_eq(&found.limits, &saved.limits, sizeof(saved.limits));
     cr_assert_arr_eq(found.lists, saved.lists, sizeof(saved.lists));
+    cr_assert_arr_eq(found.quotas, saved.quotas, sizeof(saved.quotas));
     for (char *at = text; *at != '\0'; at++) {
         *at ^= 1;
         cr_assert_not(is_read(text), "%s", text);

@@ -73,3 +73,17 @@ Test(admin_settings_plan, unknown_settings_change_nothing)
     cr_assert(planned.keyspace_events == 1 && planned.indexes.count == 1);
     cr_assert_str_eq(routers("timeout"), "9");
 }
+
+Test(admin_settings_plan, a_standby_gets_all_quotas_and_a_new_cluster_those_that_it_lacks)
+{
+    struct cluster_map own = map;
+    own.quotas = (struct cluster_quotas){.bytes = {0, 10, 20}, .count = 3};
+    source.quotas[0] = source.quotas[1] = 7;
+    admin_settings_plan(&source, &own, ADMIN_SETTINGS_ADD, &planned);
+    cr_assert_eq(planned.quotas[0], 0, "a lower level has no quotas");
+    own.feature_level = CLUSTER_LEVEL_SAFE;
+    admin_settings_plan(&source, &own, ADMIN_SETTINGS_ADD, &planned);
+    cr_assert(planned.quotas[0] == 7 && planned.quotas[1] == 10 && planned.quotas[2] == 20);
+    admin_settings_plan(&source, &own, ADMIN_SETTINGS_FOLLOW, &planned);
+    cr_assert_arr_eq(planned.quotas, source.quotas, sizeof(source.quotas));
+}

@@ -77,3 +77,18 @@ Test(admin_settings, each_index_has_a_command)
                               "  torc-admin index add --database 2\n"
                               "  torc-admin index add '\\x2da\\x2a\\xff' --database 3\n"));
 }
+
+Test(admin_settings, each_quota_has_a_command)
+{
+    struct cluster_map own = map;
+    own.quotas.bytes[255] = 1 << 20;
+    admin_saved_settings_of_map(&map, &source);
+    source.quotas[3] = UINT64_C(10) << 30;
+    json_t *comparison = admin_settings_compare(&source, &own, way, NULL);
+    char *commands = json_dumps(json_object_get(comparison, "commands"), JSON_COMPACT);
+    cr_assert_str_eq(commands, "[\"torc-admin quota set 3 10GiB\",\"torc-admin quota set 255 0\"]");
+    cr_assert_not_null(
+        strstr(printed(), "quota of the database 3: 10GiB in the source, not stored"));
+    free(commands);
+    json_decref(comparison);
+}

@@ -68,3 +68,19 @@ Test(admin_saved_settings, indexes_a_cause_and_the_longest_string_follow_the_clo
     cr_assert_eq(wire_indexes_find(&saved.indexes, &map.indexes.list[0]), 0);
     admin_history_state_fini(&state);
 }
+
+Test(admin_saved_settings, the_notes_end_with_the_quotas)
+{
+    static const struct cluster_map map = {.quotas = {{0, 0, UINT64_C(1) << 40}, .count = 3}};
+    static struct admin_saved_settings saved;
+    struct admin_history_state state;
+    admin_history_state_init(&state, base_allocator_system());
+    base_builder_text(&state.notes, "the recorder's own facts");
+    admin_history_settings_write(&map, &state.notes);
+    base_builder_append(&state.notes, base_bytes_of("\0\0\0\0", 4));
+    admin_history_notes_end(&map, "", &state.notes);
+    admin_saved_settings_of_point(&state, &saved);
+    cr_assert(saved.has_stored);
+    cr_assert_arr_eq(saved.quotas, map.quotas.bytes, sizeof(saved.quotas));
+    admin_history_state_fini(&state);
+}

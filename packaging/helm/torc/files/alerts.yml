@@ -174,6 +174,15 @@ groups:
           summary: "The disk of {{ $labels.instance }} will be full within a day"
           runbook_url: docs/reference/alerts.md#torcdiskfillsup
 
+      # Each node counts the shards that it leads.
+      - alert: TorcQuotaNear
+        expr: sum by (job, database) (torc_database_bytes) / max by (job, database) (torc_database_quota_bytes) >= 0.8
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Database {{ $labels.database }} of {{ $labels.job }} has {{ $value | humanizePercentage }} of its quota"
+          runbook_url: docs/reference/alerts.md#torcquotanear
+
       - alert: TorcSyncSlow
         expr: histogram_quantile(0.99, rate(torc_log_sync_seconds_bucket[5m])) > 0.1
         for: 10m

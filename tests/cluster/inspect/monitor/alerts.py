@@ -56,6 +56,13 @@ def write_until(over, client):
             pass
 
 
+def writes(client, value):
+    try:
+        return client.set("large", value)
+    except redis.ResponseError:
+        return False
+
+
 def machines_fail(cluster, pair, prometheus):
     cluster.set_clock(1, 30)
     cluster.set_free(1, 8 * GIB)
@@ -64,6 +71,11 @@ def machines_fail(cluster, pair, prometheus):
     alerts = [("TorcClockWrong", 1), ("TorcDiskFillsUp", 1), ("TorcDiskFull", 2), ("TorcSyncSlow", 3)]
     alerts = [(name, cluster.http(node)) for name, node in alerts]
 
+    client = redis.Redis(host=f"{cluster.net}.200", port=cluster.port, db=1)
+    wait_until(lambda: writes(client, "x" * 9000), "database 1 takes a value")
+    cluster.admin("quota", "set", 1, 10000, expect=0)
+    alerts.append(("TorcQuotaNear", "torc"))
+
     # Each shard of the pair has one replica, so transactions and the drain of node 1 wait for node 2.
     pair.running[2].send_signal(signal.SIGSTOP)
     pair.running["drain"] = subprocess.Popen([processes.ADMIN, "node", "drain", "1", "--yes", "--nodes", pair.at(1)])
@@ -71,6 +83,7 @@ def machines_fail(cluster, pair, prometheus):
 
     prometheus.wait_for(*alerts)
     cluster.set_clock(1, 0)
+    cluster.admin("quota", "set", 1, 0, expect=0)
     cluster.set_free(2, 9 * GIB)
     (cluster.dir / "data3.slow").unlink()
     pair.running[2].send_signal(signal.SIGCONT)

@@ -119,6 +119,12 @@ CASES = [
      {"torc_disk_free_bytes": "5100-3x79 9000x39", "torc_disk_needed_bytes": steady(100)}, [1770, 2700], [1860]),
     # The disk would be full in two days.
     ("TorcDiskFillsUp", {"torc_disk_free_bytes": "17380-3x119", "torc_disk_needed_bytes": steady(100)}, *NEVER),
+    # Two nodes lead shards. Another database has more bytes and no quota.
+    ("TorcQuotaNear", {'torc_database_bytes{database="3",node="1"}': fault(39, 40),
+                       'torc_database_bytes{database="3",node="2"}': steady(40),
+                       'torc_database_bytes{database="0"}': steady(1000),
+                       'torc_database_quota_bytes{database="3",node="1"}': steady(100),
+                       'torc_database_quota_bytes{database="3",node="2"}': steady(100)}, *around(60)),
     ("TorcSyncSlow",
      {'torc_log_sync_seconds_bucket{le="0.1"}': rising((995, 600), (900, 1800), (995, 1200)),
       'torc_log_sync_seconds_bucket{le="0.25"}': rising((1000, 3600)),

@@ -22,6 +22,7 @@ cc_library(
         "//lib/base:jansson",
         "//lib/base:system",
         "//lib/net:address",
+        "//lib/net:key",
         "//ring",
         "//ring/cluster",
         "//ring/order",

@@ -286,9 +286,7 @@ static int report_end(struct admin_resize *run, uint64_t elapsed_ms)
     for (uint32_t i = 0; i < order->node_count; i++)
         has_removed |= cluster_order_removes(order, order->nodes[i]);
     if (has_removed)
-        fputs("Stop the nodes that have left if they run, and take addresses without a node "
-              "out of the routers' seeds.\n",
-              out);
+        fputs("Stop the nodes that have left if they run.\n", out);
     admin_rule_advise(out, &run->command.view.map);
     return 0;
 }

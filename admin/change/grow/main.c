@@ -113,8 +113,11 @@ static int open_and_act(struct admin_resize *run, const struct admin_target_opti
     uint64_t began_ms = admin_now_ms();
     int code = admin_order_open(&run->command, where);
     bool is_open = code == 0;
+    const uint32_t seeds = admin_seeds_with_nodes(&run->command.view.map);
     if (is_open)
         code = act(run);
+    if (run->is_done)
+        admin_seeds_renew(&run->command.view.map, seeds);
     admin_interrupt_release();
     if (is_open && admin_is_json && !run->is_direct)
         print_result(run, admin_dry_run_has_stopped() ? 0 : code, admin_now_ms() - began_ms);

@@ -120,6 +120,13 @@ void admin_resize_note_dead(struct admin_resize *run);
 /* Has the cluster forget the unreachable routers of the machines whose nodes are all among these. */
 void admin_resize_forget_routers(struct admin_resize *run);
 
+/* ---- seeds.c ---- */
+
+/* Returns a bit for each seed of the process whose machine has a node in the map. */
+uint32_t admin_seeds_with_nodes(const struct cluster_map *map);
+/* Rewrites the profile's seeds if a bit of `before` has gone since. */
+void admin_seeds_renew(const struct cluster_map *map, uint32_t before);
+
 /* ---- follow.c ---- */
 
 /* Shows the progress of `order` until it ends, and then its outcome. With --detach, only says how to do that. */

@@ -107,11 +107,10 @@ int admin_node_drain_main(int argc, char **argv)
 int admin_order_remove_node(struct admin_order *order, const struct cluster_map_node *node,
                             bool is_dead)
 {
-    const char *result =
-        order->view.target.dev
-            ? "The node has left. If `./dev up` started it, it runs on without work. Otherwise "
-              "stop it."
-            : "The node has left. Stop it if it runs, and take it out of the routers' seeds.";
+    const char *result = order->view.target.dev
+                             ? "The node has left. If `./dev up` started it, it runs on without "
+                               "work. Otherwise stop it."
+                             : "The node has left. Stop it if it runs.";
     if (node == NULL) {
         admin_preview(&order->view, (struct admin_preview){0});
         return admin_order_finish(order, &(struct admin_goal){0}, result);

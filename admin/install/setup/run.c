@@ -78,8 +78,10 @@ static void redirect(int fd, const char *path, int flags)
     redirect(STDOUT_FILENO, process->log, O_WRONLY | O_CREAT | O_APPEND);
     dup2(STDOUT_FILENO, STDERR_FILENO);
     setenv("NOTIFY_SOCKET", notify, 1 /* overwrite */);
+    const struct admin_text known = admin_text("known_nodes_file=%s/%s.nodes",
+                                               machine->users[process->kind].logs, process->name);
     execute((const char *[]){admin_setup_program(machine, process), "--config", process->settings,
-                             NULL});
+                             process->kind == ADMIN_SETUP_NODE ? NULL : "--set", known.text, NULL});
 }
 
 bool admin_setup_call(const char *const *words, const struct net_file_owner *user)

@@ -16,3 +16,12 @@ torc_unit_test(
         "//tests/unit/admin:mock",
     ],
 )
+
+torc_unit_test(
+    name = "seeds_test",
+    deps = [
+        "//admin/change/grow",
+        "//admin/client",
+        "//admin/install/cluster",
+    ],
+)

@@ -27,6 +27,7 @@ bool admin_status_belongs(struct wire_id *cluster, const struct wire_id *said)
 
 struct asking {
     struct admin_status_node *nodes;
+    struct wire_id cluster;
     bool by_id; /* Only the node with the id of each entry may answer. */
     struct wire_id clusters[ADMIN_TARGET_NODES_MAX]; /* The ids in their answers. */
 };
@@ -59,15 +60,22 @@ static void node_ask(struct admin_caller *caller, size_t index, void *context)
 {
     struct asking *asking = context;
     struct admin_status_node *node = &asking->nodes[index];
+    struct wire_id cluster = asking->cluster;
     if (node->reason == NULL) /* Otherwise the target skips the node. */
         report_ask(caller, node, asking->by_id ? node->id : 0, &asking->clusters[index]);
+    /* This connection saves a handshake. A node in trouble answers only status requests. */
+    if (!asking->by_id && admin_report_is_up(node->report) &&
+        admin_status_belongs(&cluster, &asking->clusters[index]))
+        node->birth =
+            admin_origin_ask(caller, node->address, ADMIN_STATUS_TIMEOUT_MS, NULL /* known */)
+                .birth;
 }
 
-/* Asks the nodes from `first` on for their status. If the cluster is unknown, it is that of the first
- * node that answers. */
+/* Asks the nodes from `first` on for their status, and for the birth of their cluster. If the cluster is unknown, it is
+ * that of the first node that answers. */
 static void nodes_ask(struct admin_status *status, size_t first, bool by_id)
 {
-    struct asking asking = {.nodes = status->nodes + first, .by_id = by_id};
+    struct asking asking = {status->nodes + first, status->cluster, .by_id = by_id};
     admin_ask_each(&status->cluster, status->count - first, node_ask, &asking);
     for (size_t i = 0; i < status->count - first; i++) {
         struct admin_status_node *node = &asking.nodes[i];
@@ -161,24 +169,9 @@ struct admin_text admin_births_text(const struct admin_status *status)
 
 /* ---- The nodes of the map ---- */
 
-/* Asks the nodes from `first` on for the births of their clusters, and marks the nodes of younger
- * clusters. Leaves out nodes in trouble, which answer only status requests. Returns the result of
- * admin_births_part. */
-static bool births_ask(struct admin_caller *caller, struct admin_status *status, size_t first)
-{
-    for (size_t i = first; i < status->count; i++) {
-        struct admin_status_node *node = &status->nodes[i];
-        if (admin_report_is_up(node->report))
-            node->birth =
-                admin_origin_ask(caller, node->address, ADMIN_STATUS_TIMEOUT_MS, NULL /* known */)
-                    .birth;
-    }
-    return admin_births_part(status);
-}
-
 /* Adds the nodes of the map that are not in the list yet, and asks them. Returns the result of
- * births_ask. */
-static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *status)
+ * admin_births_part. */
+static bool map_nodes_ask(struct admin_status *status)
 {
     size_t first = status->count;
     for (size_t i = 0; i < status->map->node_count; i++) {
@@ -193,7 +186,7 @@ static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *stat
         status->count++;
     }
     nodes_ask(status, first, false /* by_id */);
-    return births_ask(caller, status, first);
+    return admin_births_part(status);
 }
 
 static bool answers_at_its_address(const struct cluster_map *map,
@@ -285,7 +278,7 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
     uint64_t began_ms = admin_now_ms();
     admin_status_gather(target, ret_status);
     struct admin_caller *caller = admin_caller_new(&ret_status->cluster);
-    births_ask(caller, ret_status, 0 /* first */);
+    admin_births_part(ret_status);
     /* The list grows in this loop. A node that was only found in a map may have a newer map. */
     for (size_t i = 0; i < ret_status->count; i++) {
         const struct admin_node_report *report = ret_status->nodes[i].report;
@@ -297,7 +290,7 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
             continue;
         admin_map_free(ret_status->map);
         ret_status->map = map;
-        if (map_nodes_ask(caller, ret_status)) { /* The map is of a younger cluster: start again. */
+        if (map_nodes_ask(ret_status)) { /* The map is of a younger cluster: start again. */
             admin_map_free(ret_status->map);
             ret_status->map = NULL;
             i = SIZE_MAX;

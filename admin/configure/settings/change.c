@@ -27,7 +27,8 @@ static const struct cluster_map_group *group_behind(const struct admin_view *vie
 
 struct admin_outcome admin_settings_send(struct admin_view *view, struct admin_change change)
 {
-    admin_view_refresh_patiently(view);
+    if (!view->is_hurried || view->status.map == NULL) /* Else the last step has just looked. */
+        admin_view_refresh_patiently(view);
     change.leader = admin_view_shard(view, CLUSTER_PLACEMENT_GROUP).leader_node;
     struct admin_outcome outcome = admin_change_send(view->status.map, change);
     if (outcome.status != TORC_OK)

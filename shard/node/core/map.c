@@ -115,6 +115,20 @@ void node_read_map_hint(struct node_core *node)
     store_value_release(&hint);
 }
 
+/* Tools wait until all shards have new settings, and a switch of sites does so seven times while both sites are closed.
+ * Nodes outside the placement group would learn of each change only after seconds. */
+static void announce_settings(struct node_core *node)
+{
+    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
+    request.known_version = node->map.version;
+    request.announces = true;
+    for (size_t i = 0; i < node->peer_count; i++) {
+        if (cluster_map_replica_on(&node->map.groups[0], node->peers[i].id) == NULL)
+            node_send(node, node->peers[i].id, 0, WIRE_TYPE_MAP_REQUEST, &request.base,
+                      base_bytes_of(NULL, 0));
+    }
+}
+
 void node_take_map(struct node_core *node, const struct cluster_map *map)
 {
     TORC_ASSERT(map->version > node->map.version || TORC_MUTANT(OLD_MAP_TAKEN));
@@ -126,6 +140,7 @@ void node_take_map(struct node_core *node, const struct cluster_map *map)
     bool ends_recovery = map->recovery.ended != node->map.recovery.ended;
     /* With an old map, a restarted node would serve nobody until it gets the raised one again. */
     bool raises_level = map->feature_level != node->map.feature_level;
+    bool has_new_settings = map->settings.version != node->map.settings.version;
     if (node->map.version == 0)
         node_greet(node); /* The start knew no peer to wait for. */
     cluster_map_copy(&node->map, map);
@@ -138,6 +153,9 @@ void node_take_map(struct node_core *node, const struct cluster_map *map)
     if (nodes_change)
         node->nodes_version = map->version;
     node_requesters_push_map(node);
+    if (has_new_settings && map->feature_level >= CLUSTER_LEVEL_SAFE &&
+        node_place_leader(node) == node->config.id)
+        announce_settings(node);
 }
 
 void node_take_first_map(struct node_core *node, const struct cluster_map *map,

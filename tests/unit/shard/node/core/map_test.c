@@ -351,6 +351,32 @@ Test(node_map, each_node_is_spoken_to)
     end();
 }
 
+/* Both sites are closed while a switch waits for such changes. Five in a row cannot all meet the nodes' own questions. */
+Test(node_map, new_settings_reach_nodes_outside_the_placement_group_at_once)
+{
+    begin();
+    bench.map.groups[0].replica_count = 1;
+    bench.map.groups[1].replica_count = 1;
+    cr_assert_eq(init(), TORC_OK);
+    cr_assert(trio_run_until_serving(bench.trio, 5000));
+    for (uint64_t id = 1; id <= 5; id++) {
+        const uint64_t before = shard_node_map(trio_node(bench.trio, 1))->settings.version;
+        Torc__Wire__SetLoading loading = TORC__WIRE__SET_LOADING__INIT;
+        Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+        loading.source = "a test";
+        loading.begins = id % 2 == 1;
+        loading.settings_version = before;
+        place.id = id;
+        place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
+        place.set_loading = &loading;
+        trio_send(bench.trio, 1, WIRE_TYPE_PLACE, &place.base);
+        trio_run(bench.trio, 50);
+        cr_assert_eq(trio_result(bench.trio)->status, TORC_OK);
+        cr_assert_eq(shard_node_map(trio_node(bench.trio, 3))->settings.version, before + 1);
+    }
+    end();
+}
+
 /* A replica that the map wants here gets its record when there is memory for that. */
 Test(node_map, a_replica_waits_for_memory)
 {

@@ -11,8 +11,6 @@ enum {
     /* Only copies that have ended count. So the rate is too low until such a part has arrived, or for so long. */
     RATE_SAMPLE_PART = 8,
     RATE_SAMPLE_MS = 300000,
-    /* Even an empty vnode takes as long as so many bytes. A throttle charges the same (shard/move/pace.h). */
-    VNODE_COST = 32 << 10,
 };
 
 struct source {        /* The origin of a vnode's usage. */
@@ -114,7 +112,7 @@ static uint64_t thousandfold(uint64_t bytes)
 static uint64_t work_left(const struct order_verdict *verdict, uint64_t later_bytes)
 {
     return verdict->wait == ORDER_WAIT_VNODES
-               ? verdict->vnode_bytes + (uint64_t)verdict->count * VNODE_COST
+               ? verdict->vnode_bytes + (uint64_t)verdict->count * ORDER_VNODE_COST
                : verdict->bytes_left - later_bytes;
 }
 

@@ -13,6 +13,8 @@ enum {
     ORDER_RETRY_MS = 1000,  /* A change that the map does not show by then was lost or refused. */
     ORDER_REPLAN_MS = 3000, /* The pause after a plan that has failed. */
     ORDER_REPORT_AGE_MS_MAX = 15000,
+    /* Even an empty vnode takes as long as so many bytes. A throttle charges the same (shard/move/pace.h). */
+    ORDER_VNODE_COST = 32 << 10,
 };
 
 struct order_runner; /* Opaque. */

@@ -22,10 +22,11 @@ struct node_report {
     size_t capacity; /* Room in the message's list of groups. */
 };
 
-/* Each vnode and replica counts one byte more, so that an order advances in an empty cluster too. */
+/* With little data, the number of vnodes decides the time. A replica counts one byte, so that empty ones count too. */
 static inline uint64_t node_order_work(const struct order_verdict *verdict)
 {
-    return base_earlier(verdict->bytes_left, UINT64_MAX / 200) + verdict->count;
+    return base_earlier(verdict->bytes_left, UINT64_MAX / 200) +
+           (uint64_t)verdict->count * (verdict->wait == ORDER_WAIT_VNODES ? ORDER_VNODE_COST : 1);
 }
 
 /* report.c */

@@ -16,6 +16,7 @@ enum {
      * has a counter only because it was sampled lately. */
     LISTED_SAMPLES_MIN = 8,
     LISTED_FLOOR_FACTOR = 2,
+    SOLE_SAMPLES_MIN = 2, /* For a key that has three quarters of all samples. */
 };
 
 /* All counts are in operations: a sample adds NODE_HOT_ONE_IN. */
@@ -240,14 +241,16 @@ struct hot_report {
 static void report_keys(const struct node_hot *hot, uint64_t halvings, struct hot_report *report)
 {
     Torc__Wire__Hot *message = &report->message;
-    uint64_t floor = halved(hot->counts[lowest_counter(hot)], halvings);
+    uint64_t floor = halved(hot->counts[lowest_counter(hot)], halvings), total = 0;
+    for (size_t i = 0; i < hot->key_count; i++)
+        total += halved(hot->counts[i], halvings);
     message->keys = report->key_pointers;
     message->unlisted_max = floor; /* The bound for keys without a counter. */
     for (size_t i = 0; i < hot->key_count; i++) {
         const struct hot_key *key = &hot->keys[i];
         uint64_t certain = halved(key->reads + key->writes, halvings);
-        if (certain < (uint64_t)LISTED_SAMPLES_MIN * NODE_HOT_ONE_IN ||
-            certain < LISTED_FLOOR_FACTOR * floor) {
+        uint64_t samples_min = certain >= total / 4 * 3 ? SOLE_SAMPLES_MIN : LISTED_SAMPLES_MIN;
+        if (certain < samples_min * NODE_HOT_ONE_IN || certain < LISTED_FLOOR_FACTOR * floor) {
             if (halved(hot->counts[i], halvings) > message->unlisted_max)
                 message->unlisted_max = halved(hot->counts[i], halvings);
             continue;

@@ -7,8 +7,9 @@
 #include "lib/monitor/pacing.h"
 
 enum {
-    SLOT_SIZE = 64,  /* An entry that stores nothing costs time too. */
-    SPEED_MS = 4000, /* The speed is a mean over one to two such times. */
+    SLOT_SIZE = 64,             /* An entry that stores nothing costs time too. */
+    SPEED_MS = 4000,            /* The speed is a mean over one to two such times. */
+    SLOWEST_SIZE_PER_MS = 1000, /* Stands for a speed that is not known yet. */
     STEP_MS_MAX = 15000,
     UNDER_WAY_SLOTS = 8, /* A leader seldom has more undecided entries. */
     CATCH_UP_MS_MAX = 1 << 30,
@@ -153,11 +154,14 @@ static bool watch_goal(struct shard_lag *lag, const struct shard_lag_facts *fact
 }
 
 /* `speed` is in bytes per second, and 0 if it is unknown. */
-static uint64_t catch_up_ms(const struct shard_lag *lag, uint64_t missing_size, uint64_t speed)
+static uint64_t catch_up_ms(const struct shard_lag *lag, uint64_t missing_size, uint64_t speed,
+                            uint64_t now_ms)
 {
     uint64_t timed_ms = base_min(base_max(lag->last_goal_ms, lag->goal.waited_ms), CATCH_UP_MS_MAX);
+    /* The goal's time may be that of an absence, in which little was written. The follower still counts as behind. */
     if (speed == 0)
-        return timed_ms;
+        return base_min(timed_ms, MONITOR_BEHIND_MS + (now_ms - lag->older.at_ms) +
+                                      missing_size / SLOWEST_SIZE_PER_MS);
     uint64_t estimate_ms = base_min(scaled(missing_size, 1000, speed), CATCH_UP_MS_MAX);
     /* A new leader has not seen how long a lag has lasted, so it trusts the estimate sooner. */
     uint64_t trusted_ms = lag->has_kept_up ? MONITOR_BEHIND_MS : 2 * SHARD_LAG_KEEPS_UP_MS;
@@ -193,8 +197,8 @@ void shard_lag_update(struct shard_lag *lag, const struct shard_lag_marks *marks
     if (facts->is_heard && facts->now_ms > lag->older.at_ms)
         speed = scaled(size_between(marks, lag->older.slot, facts->durable), 1000,
                        facts->now_ms - lag->older.at_ms);
-    lag->catch_up_ms =
-        catch_up_ms(lag, size_between(marks, facts->durable, facts->majority_floor), speed);
+    lag->catch_up_ms = catch_up_ms(lag, size_between(marks, facts->durable, facts->majority_floor),
+                                   speed, facts->now_ms);
     /* The limit changes only when the follower advances. So it does not tighten while the follower hangs. */
     if (!lag->is_live)
         lag->rate_max = 0;

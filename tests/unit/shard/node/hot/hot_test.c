@@ -268,3 +268,17 @@ Test(hot, takes_damaged_payloads_in_bounded_memory)
     cr_assert_eq(report->n_groups, CLUSTER_GROUPS_MAX);
     end();
 }
+
+/* Such a load gives a sample only every few seconds. */
+Test(hot, lists_the_only_key_of_a_light_load)
+{
+    size_t seen = 0;
+    for (start(1); now_ms < START_MS + 120000; now_ms += 1000) {
+        add_numbered(WIRE_OP_GET, 7);
+        deliver(27);
+        look();
+        seen += report->n_keys;
+    }
+    cr_assert_geq(seen, 110);
+    end();
+}

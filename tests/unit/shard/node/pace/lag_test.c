@@ -99,6 +99,17 @@ Test(lag, a_long_absence_under_light_load_is_a_short_lag)
     cr_assert(lag.catch_up_ms < 1000 && lag.rate_max == 0);
 }
 
+/* It must count as behind all the same, or another node might be stopped. */
+Test(lag, a_follower_that_has_just_returned_does_not_need_as_long_as_it_was_away)
+{
+    run(10, 1, 100);
+    stay_away(400, 1);
+    run(5, 1, 0);
+    cr_assert(lag.catch_up_ms >= MONITOR_BEHIND_MS && lag.catch_up_ms < MONITOR_BEHIND_MS + 1000);
+    run(200, 1, 0);
+    cr_assert_geq(lag.catch_up_ms, 20000);
+}
+
 /* The follower catches up with entries from before this leadership. */
 Test(lag, a_new_leader_sees_an_inherited_lag)
 {

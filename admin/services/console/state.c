@@ -281,6 +281,20 @@ static void settings_add(json_t *state, const struct admin_status *status)
     ADMIN_JSON_SET(state, "settings", texts);
 }
 
+void admin_console_excuse_order(json_t *state)
+{
+    const json_t *problem;
+    bool is_excused = admin_json_get_truth(json_object_get(state, "order"), "is_under_way");
+    FIELD_EACH (problem, state, "problems")
+        is_excused &= strcmp(field_text(problem, "code"), "node_copying") == 0 ||
+                      strcmp(field_text(problem, "code"), "group_misplaced") == 0;
+    if (!is_excused)
+        return;
+    FIELD_EACH (problem, state, "problems")
+        json_array_append(json_object_get(state, "notes"), json_object_get(problem, "text"));
+    ADMIN_JSON_SET(state, "health", "healthy", "problems", json_array(), "causes", json_array());
+}
+
 json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
 {
     const struct cluster_map *map = &view->map;
@@ -301,6 +315,7 @@ json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
     settings_add(state, &view->status);
     balancing_add(state, view);
     ADMIN_JSON_SET(state, "order", order_json(view));
+    admin_console_excuse_order(state);
     admin_history_json_add(state, &view->status, at_ms);
     return state;
 }

@@ -16,4 +16,7 @@ json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms);
 /* Returns a text as admin_print would show it. If it is not UTF-8, bytes above 127 become \xNN. */
 json_t *admin_console_text(const char *text);
 
+/* Turns the problems into notes if all of them are only the work of the order that is under way. */
+void admin_console_excuse_order(json_t *state);
+
 #endif /* TORC_ADMIN_SERVICES_CONSOLE_STATE_H */

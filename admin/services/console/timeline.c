@@ -17,6 +17,7 @@ struct step { /* One comparison. */
     json_int_t at_ms;
     /* When a problem began that this state is the first to show. If no node has answered for a while, that was then. */
     json_int_t onset_ms;
+    json_int_t first_ms; /* When the first of those problems began. */
     const json_t *before, *state;
     json_t
         *drafts; /* New events by their texts, so that all shards with the same news share one. */
@@ -166,6 +167,22 @@ static bool is_hidden(const json_t *state, const json_t *problem)
            !admin_json_get_truth(node, "answers");
 }
 
+/* A router counts as unreachable only after many seconds, in which its clients have had no service. */
+static json_int_t onset_of(const struct step *step, const json_t *problem)
+{
+    const json_t *router;
+    json_int_t onset_ms = 0;
+    if (strcmp(field_text(problem, "code"), "router_unreachable") != 0 &&
+        strcmp(field_text(problem, "code"), "no_router") != 0)
+        return step->onset_ms;
+    FIELD_EACH (router, step->state, "routers") {
+        json_int_t heard_ms = step->at_ms - admin_json_get_number(router, "silent_ms");
+        if (strcmp(field_text(router, "state"), "serving") != 0 && heard_ms > onset_ms)
+            onset_ms = heard_ms;
+    }
+    return onset_ms != 0 && onset_ms < step->onset_ms ? onset_ms : step->onset_ms;
+}
+
 static void problems_compare(struct step *step)
 {
     enum { OPEN_MAX = 4096 }; /* Problems that cannot be seen are kept only while there is room. */
@@ -178,9 +195,12 @@ static void problems_compare(struct step *step)
                                                ? -1
                                                : admin_json_get_number(problem, "shard"));
         const json_t *known = json_object_get(open, key.text);
-        ADMIN_JSON_SET(problem, "since_ms",
-                       known ? admin_json_get_number(known, "since_ms") : step->onset_ms,
-                       "node_answered", node_answers(step->state, node));
+        json_int_t since_ms =
+            known ? admin_json_get_number(known, "since_ms") : onset_of(step, problem);
+        ADMIN_JSON_SET(problem, "since_ms", since_ms, "node_answered",
+                       node_answers(step->state, node));
+        if (known == NULL && since_ms < step->first_ms)
+            step->first_ms = since_ms;
         json_object_set(next, key.text, problem);
         if (known == NULL)
             problem_tell(step, problem, false /* has_ended */);
@@ -559,7 +579,7 @@ static void health_compare(struct step *step)
     if (strcmp(health, field_text(step->before, "health")) == 0 && (!is_healthy || *since_ms == 0))
         return;
     if (!is_healthy) {
-        *since_ms = *since_ms != 0 ? *since_ms : step->at_ms;
+        *since_ms = *since_ms != 0 ? *since_ms : step->first_ms;
         tell(step, sort, NULL, "the cluster is %s: %s", health, health_reason(step->state));
     } else if (*since_ms != 0) {
         tell(step, sort, NULL, "the cluster is healthy again, after %s",
@@ -610,6 +630,7 @@ void admin_timeline_add(struct admin_timeline *timeline, uint64_t at_ms, const j
     struct step step = {timeline,
                         (json_int_t)at_ms,
                         timeline->lost_ms != 0 ? timeline->lost_ms : (json_int_t)at_ms,
+                        (json_int_t)at_ms,
                         before,
                         state,
                         json_object()};

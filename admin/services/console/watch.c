@@ -110,10 +110,9 @@ int admin_watch_open(struct admin_watch *watch, const struct admin_target_option
     watch->meter = (struct admin_meter){0};
     watch->state = watch->activity = watch->names = NULL;
     watch->looked_ms = watch->usage_ms = watch->named_ms = watch->slow_looks = 0;
-    ADMIN_STORE(watch->address, "%s", where->nodes == NULL ? "" : where->nodes);
-    int code = admin_view_open(&watch->view, where);
-    admin_advice_set_target(&watch->view.target);
-    return code;
+    watch->where = *where;
+    watch->advised_version = 0;
+    return admin_view_open(&watch->view, where);
 }
 
 void admin_watch_close(struct admin_watch *watch)
@@ -128,11 +127,17 @@ void admin_watch_close(struct admin_watch *watch)
     json_decref(watch->names);
 }
 
-/* Commands in the advice must name a node that answers. The one on the command line may be the dead one. */
-static void address_renew(struct admin_watch *watch)
+/* The advice must be that of a `status` that starts now, so it must know the processes that a dev cluster has gained.
+ * Its commands must name a node that answers, since the one on the command line may be the dead one. */
+static void advice_renew(struct admin_watch *watch)
 {
+    static struct admin_target target;
     const struct admin_view *view = &watch->view;
-    for (uint32_t i = 0; watch->address[0] != '\0' && i < view->map.node_count; i++) {
+    if (watch->advised_version != view->map.version &&
+        admin_target_find(&watch->where, &target) == 0)
+        admin_advice_set_target(&target);
+    watch->advised_version = view->map.version;
+    for (uint32_t i = 0; watch->where.nodes != NULL && i < view->map.node_count; i++) {
         if (view->reports[i] == NULL)
             continue;
         ADMIN_STORE(watch->address, "%s", view->map.nodes[i].address);
@@ -205,7 +210,7 @@ char *admin_watch_look(struct admin_watch *watch)
 {
     uint64_t at_ms = base_clock_ms(CLOCK_REALTIME);
     admin_view_refresh(&watch->view);
-    address_renew(watch);
+    advice_renew(watch);
     json_t *state = admin_status_has_answer(&watch->view.status)
                         ? admin_console_state(&watch->view, at_ms)
                         : NULL;

@@ -20,8 +20,9 @@ struct admin_watch { /* It is large: keep it in static memory. */
     uint64_t
         slow_looks; /* So many looks in a row have waited in vain for a node that had just answered. */
     json_t *names;
-    char address
-        [ADMIN_TARGET_ADDRESS_SIZE]; /* The --nodes of suggested commands. "": they have --dir. */
+    struct admin_target_options where;
+    uint64_t advised_version; /* That of the map for which the advice has its target. */
+    char address[ADMIN_TARGET_ADDRESS_SIZE]; /* The --nodes of suggested commands. */
     json_t *state;    /* The last one in which a node has answered. NULL before the first. */
     json_t *activity; /* The transactions and hot keys of that time. */
 };

@@ -147,7 +147,7 @@ function showVnodes({ ring, decisions }) {
   const rows = found.slice(page * ROWS, (page + 1) * ROWS).map((v) => {
     const figure = vnodeFigure(v);
     return [
-      [el("button", String(v), { type: "button", "data-vnode": String(v), "aria-label": `vnode ${v}` }), " ", vnodeName(v)],
+      el("span.named", [el("button", String(v), { type: "button", "data-vnode": String(v), "aria-label": `vnode ${v}` }), vnodeName(v)]),
       [shardName(ring.owners[v]), ...(ring.targets[v] === ring.owners[v] ? [] : [" to ", shardName(ring.targets[v])])],
       ring.decided_by[v] ? String(ring.decided_by[v]) : UNKNOWN,
       count(figure && figure.keys),

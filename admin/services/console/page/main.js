@@ -18,6 +18,7 @@ import { takeUsage } from "./usage.js";
 
 const POLL_MS = 1000;
 const TIMEOUT_MS = 4000;
+const ROUTER_LATE_MS = 2500; // Routers report every second.
 const STALE_MS = 15000; // A look at unreachable nodes takes a few seconds, but not so long.
 
 /** @type {Record<string, (report: Report, cluster: import("./types.js").Cluster) => void>} */
@@ -57,16 +58,26 @@ function alarm() {
   return null;
 }
 
+/**
+ * The cluster gives a router 10 s before it counts as unreachable. Clients do not wait that long.
+ * @param {import("./types.js").Cluster} cluster
+ */
+function healthOf({ health, routers }) {
+  const serving = routers.filter(({ state }) => state === "serving");
+  const isSilent = serving.length > 0 && serving.every(({ silent_ms: ms }) => ms >= ROUTER_LATE_MS);
+  return health === "healthy" && isSilent ? { tone: "degraded", word: "no router reports" } : { tone: health, word: health };
+}
+
 function render() {
   const page = currentPage();
   const cluster = report && report.cluster;
   const raised = alarm();
-  const health = cluster ? cluster.health : "connecting";
+  const { tone, word } = cluster ? healthOf(cluster) : { tone: "connecting", word: "connecting" };
   const isPaced = cluster !== null && cluster.pacing.length > 0;
   show("nav", [...PAGES].map(([id, title]) => el("a", title, { href: linkTo(id), "aria-current": id === page ? "page" : "false" })));
-  show("health", raised ? pill("lost", raised.word) : [pill(health, health), isPaced ? pill("paced", "pacing clients") : null]);
+  show("health", raised ? pill("lost", raised.word) : [pill(tone, word), isPaced ? pill("paced", "pacing clients") : null]);
   show("banner", raised && el("p", [el("strong", raised.title), " ", ...sentence(raised.text)]));
-  document.title = `torc: ${raised ? raised.word : health}`;
+  document.title = `torc: ${raised ? raised.word : word}`;
   document.body.classList.toggle("stale", raised !== null);
   byId("main").hidden = cluster === null;
   if (byId(page).hidden) scrollTo(0, 0);

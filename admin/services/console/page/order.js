@@ -4,6 +4,8 @@ import { el, show } from "./dom.js";
 import { bytes, dayAndClock, duration } from "./format.js";
 import { meter, pill, remark, sentence } from "./parts.js";
 
+const END_SHOWN_MS = 60000;
+
 /**
  * @param {number} percent
  * @param {boolean} isBlocked
@@ -29,7 +31,13 @@ function orderCard(order) {
   ]);
 }
 
-/** @param {import("./types.js").Cluster} cluster */
-export function showOrder({ order }) {
-  show("order", order !== null && order.is_under_way ? orderCard(order) : []);
+/**
+ * The end of an order stays in its place for a while, since a card that vanishes does not say how the order has ended.
+ * @param {import("./types.js").Cluster} cluster
+ * @param {import("./types.js").TimelineEvent[]} events
+ */
+export function showOrder({ order, at_ms: nowMs }, events) {
+  const last = events.filter(({ kind, at_ms: ms }) => kind === "order" && ms > nowMs - END_SHOWN_MS).pop();
+  const end = last === undefined ? [] : el("p.card.note", sentence(`${last.text}.`));
+  show("order", order !== null && order.is_under_way ? orderCard(order) : end);
 }

@@ -48,7 +48,7 @@ function clusterTiles(cluster) {
  */
 export function showOverview({ series, events }, cluster) {
   showProblems(cluster);
-  showOrder(cluster);
+  showOrder(cluster, events);
   show("tiles", [...clientTiles(series, cluster), ...clusterTiles(cluster)]);
   showHistory(cluster);
   showRingCard(cluster, "overview-ring");

@@ -46,7 +46,7 @@ function vnodeCentre(ring, vnode) {
 
 /** @param {Cluster} cluster */
 function clusterCentre({ ring, shards }) {
-  const data = shards.filter(({ shard }) => shard !== 0);
+  const data = shards.filter(({ shard, starts }) => shard !== 0 && !starts);
   const [down, atRisk] = [isDown, isAtRisk].map((test) => data.filter(test).length);
   if (down + atRisk > 0) {
     const tone = down > 0 ? "unavailable" : "degraded";
@@ -55,10 +55,9 @@ function clusterCentre({ ring, shards }) {
   }
   const keys = data.some((shard) => shard.keys === null) ? null : sum(data, (shard) => shard.keys || 0);
   const size = data.some((shard) => shard.bytes === null) ? null : sum(data, (shard) => shard.bytes || 0);
-  const [figure, caption] = ring.left > 0
-    ? [count(ring.left), `${ring.left === 1 ? "vnode" : "vnodes"} to move${ring.paused ? ", paused" : ""}`]
-    : keys === null ? [count(data.length), "shards"] : [short(keys), size ? `keys, about ${bytes(size)}` : "keys"];
-  return [el("strong", figure), el("span.faint", caption)];
+  const [figure, caption] = keys === null ? [count(data.length), "shards"] : [short(keys), size ? `keys, about ${bytes(size)}` : "keys"];
+  const moves = `${plural(ring.left, "vnode")} to move${ring.paused ? ", paused" : ""}`;
+  return [el("strong", figure), el("span.faint", caption), ring.left === 0 ? null : el("b", moves)];
 }
 
 /**

@@ -115,7 +115,7 @@
  * @typedef {{span_ms: number, commands_per_s: number, mean_us: number | null, p99_us: number | null, timeout: number,
  *   unknown: number, disk_full: number, other: number}} ClientFigures As in `torc-admin status --json`.
  * @typedef {{address: string, instance: string, throttled_clients: number | null, state: string, zone: string | null,
- *   version: string | null, clients: number | null,
+ *   version: string | null, silent_ms: number, clients: number | null,
  *   commands_per_s: number | null, certificate_expires_ms: number | null,
  *   cut_off: boolean | null}} Router As in `torc-admin status --json`.
  * @typedef {{vnode: number, from: number, to: number, step: string, sent_bytes: number, obstacle: string}} Move

@@ -12,6 +12,13 @@ torc_python_test(
     ],
 )
 
+torc_python_test(
+    name = "outages_test",
+    size = "large",
+    script = "outages.py",
+    tags = ["long"],
+)
+
 cc_binary(
     name = "caller",
     testonly = True,

@@ -10,13 +10,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import redis
-from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
-from tests.cluster.lib.browser import Browser
 from tests.cluster.lib.long import IS_LONG
 from tests.cluster.lib.processes import ADMIN, Cluster, run
 from tests.cluster.lib.waiting import wait_until
+from tests.cluster.services.console.page import Page
 
 # Each key, and how the page must show it.
 KEYS = {
@@ -52,46 +51,6 @@ def use_keys(cluster, stop):
             pipeline.incr("count").lpop("count").execute()
         except redis.RedisError:
             pass  # LPOP gets WRONGTYPE, and a move may be slow.
-
-
-class Page(Browser):
-    def emulate(self, motion="reduce", **more):
-        """Without a GPU, the ring's animation takes a whole CPU."""
-        super().emulate(motion=motion, **more)
-
-    def keep_picture(self, name):
-        """No check reads the pictures, and without a GPU each takes seconds."""
-        if IS_LONG:
-            super().keep_picture(name)
-
-    def open(self, page):
-        self.press(f"nav a[href$='/{page}']", Keys.ENTER)
-        wait_until(lambda: self.run(f"return document.getElementById('{page}').checkVisibility()"), page)
-
-    def wait_for(self, selector, pattern):
-        try:
-            wait_until(lambda: re.search(pattern, self.text(selector), flags=re.S), f"{selector} shows {pattern}")
-        except AssertionError:
-            print(self.text("body"), *self.errors(), sep="\n")
-            raise
-
-    def point_at_ring(self, x, y):
-        """The ring reaches from -1 to 1."""
-        ring = self.driver.find_element("id", "ring")
-        self.run("arguments[0].scrollIntoView({block: 'center'})", ring)
-        radius = ring.size["width"] / 2
-        ActionChains(self.driver, duration=0).move_to_element_with_offset(ring, x * radius, y * radius).perform()
-
-    def ring_moves(self):
-        """Whether the ring changes between two frames in which the page takes no report."""
-        return self.driver.execute_async_script(
-            """const done = arguments[0], picture = () => document.getElementById("ring").toDataURL();
-               const pair = () => new Promise((end) => requestAnimationFrame(() => {
-                 const first = picture();
-                 requestAnimationFrame(() => end(first !== picture()));
-               }));
-               (async () => done(await pair() && await pair() && await pair()))();"""
-        )
 
 
 def strangers_are_refused(address, token):
@@ -132,7 +91,7 @@ def keys_stay_text(cluster, page):
 def vnodes_travel(cluster, page):
     page.open("overview")
     cluster.admin("grow", cluster.at(3), "--shards", 4, "--yes", "--detach", "--throttle", "64KiB", expect=0)
-    page.wait_for("#ring-centre", "vnodes to move")
+    page.wait_for("#ring-centre", r"keys, about .*\d vnodes to move")
     page.emulate(motion="no-preference")
     wait_until(page.ring_moves, "vnodes travel")
     page.emulate()
@@ -140,7 +99,7 @@ def vnodes_travel(cluster, page):
     page.wait_for("#order [role=progressbar]", r"^\d+ %")
     page.keep_picture("grow")
     cluster.admin("grow", "--watch", "--throttle", "off", expect=0)
-    page.wait_for("#order", "^$")
+    page.wait_for("#order", '^The order "grow db3" is done')
 
 
 def keys_alone_tell_why_a_vnode_moved(cluster, page):
@@ -275,6 +234,8 @@ def many_shards_fit_a_narrow_screen(page):
     page.wait_for("#shard-rows tbody", r"^\s*999\s")
     page.open("balance")
     page.wait_for("#vnode-rows tbody tr:first-child", r"^\s*65535\s+\{<i>tenant</i>\}.*64\.0 GiB")
+    assert page.run("""const key = document.querySelector("#vnode-rows .key");
+                       return key.getBoundingClientRect().right <= key.closest("td").getBoundingClientRect().right""")
     page.press("#ring-colour", Keys.DOWN)
     page.point_at_ring(0, 0.9)  # The one large vnode has nearly all of the ring.
     page.wait_for("#vnode", r"Vnode 65535.*came from\s+shard 42.*64\.0 GiB.*Decision 1000.*<b>markup</b>.*<i>tenant")

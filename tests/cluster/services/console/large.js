@@ -7,7 +7,7 @@ const realFetch = window.fetch;
 const column = Array.from({ length: 65536 }, (_, vnode) => (vnode === 65535 ? 2 ** 36 : 1024));
 const rates = ["load", "reads", "writes", "read_bytes", "written_bytes"].map((name) => `${name}_per_minute`);
 const vnodes = Object.fromEntries(["bytes", "keys", ...rates].map((name) => [name, column]));
-const names = { 65535: "{<i>tenant</i>}" };
+const names = { 65535: `{<i>tenant</i>}${"x".repeat(60)}` };
 
 window.fetch = async (...request) => {
   if (request[0] === "usage") return new Response(JSON.stringify({ missing: "", shards: [], vnodes, names }));

@@ -54,3 +54,24 @@ Test(state, a_text_that_is_not_utf8_stays_readable)
     json_decref(odd);
     json_decref(fine);
 }
+
+static bool is_excused(bool has_order, const char *code)
+{
+    json_t *state = json_pack("{s:s, s:{s:b}, s:[], s:[{s:s, s:s}, {s:s, s:s}]}", "health",
+                              "degraded", "order", "is_under_way", has_order, "notes", "problems",
+                              "code", "node_copying", "text", "a", "code", code, "text", "b");
+    admin_console_excuse_order(state);
+    bool is_healthy = strcmp(field_text(state, "health"), "healthy") == 0;
+    cr_assert_eq(json_array_size(json_object_get(state, "notes")), is_healthy ? 2 : 0);
+    cr_assert_eq(json_array_size(json_object_get(state, "problems")), is_healthy ? 0 : 2);
+    json_decref(state);
+    return is_healthy;
+}
+
+/* A repair without an order, and a replacement of a dead node, are incidents. */
+Test(state, the_copies_of_an_order_are_no_incident)
+{
+    cr_assert(is_excused(true, "group_misplaced"));
+    cr_assert_not(is_excused(false, "group_misplaced"));
+    cr_assert_not(is_excused(true, "group_degraded"));
+}

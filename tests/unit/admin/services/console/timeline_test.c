@@ -345,3 +345,16 @@ Test(timeline, it_does_not_know_how_old_the_first_incident_is, .fini = end)
     json_object_set_new(state, "health", json_string("healthy"));
     look("The cluster is healthy again, after more than 10 s\n");
 }
+
+Test(timeline, an_outage_of_the_routers_begins_with_their_last_report, .fini = end)
+{
+    begin(1);
+    state_set("routers", "[{\"state\":\"stopped\",\"silent_ms\":900000},"
+                         "{\"state\":\"unreachable\",\"silent_ms\":11000}]");
+    problem_add("no_router", 0, -1, "no router serves");
+    json_object_set_new(state, "health", json_string("unavailable"));
+    look(NULL);
+    state_set("problems", "[]");
+    json_object_set_new(state, "health", json_string("healthy"));
+    look("Ended after 21 s: no router serves\nThe cluster is healthy again, after 21 s\n");
+}

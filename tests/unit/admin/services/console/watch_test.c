@@ -3,8 +3,12 @@
 #include <criterion/criterion.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/dev_file.h"
+#include "admin/inspect/status/advice.h"
 #include "admin/services/console/fields.h"
 #include "tests/unit/admin/mock.h"
+
+#define DEV_ID "0123456789abcdef0123456789abcdef"
 
 static struct mock mock;
 static struct admin_watch watch;
@@ -110,6 +114,27 @@ Test(watch, a_vnode_that_has_moved_keeps_its_origin)
                                 JSON_COMPACT);
         cr_assert_str_eq(text, "[0,0,7]");
         free(text);
+    }
+    admin_watch_close(&watch);
+    mock_stop(&mock);
+}
+
+Test(watch, the_advice_knows_a_process_that_a_dev_cluster_has_gained)
+{
+    static struct admin_dev dev = {.phase = ADMIN_DEV_READY,
+                                   .cluster = DEV_ID,
+                                   .storage = {DEV_ID, DEV_ID},
+                                   .node_count = 1,
+                                   .shard_count = 1,
+                                   .port = 1024};
+    ADMIN_STORE(dev.dir, "%s/dev-XXXXXX", getenv("TEST_TMPDIR"));
+    watch_start(1);
+    watch.where = (struct admin_target_options){.dir = mkdtemp(dev.dir)};
+    for (; dev.node_count <= 2; dev.node_count++) {
+        cr_assert_eq(admin_dev_store(&dev), 0);
+        watch.view.map.version++;
+        json_decref(look());
+        cr_assert_eq(admin_advice_dev_process("tcp://127.0.0.1:1026"), dev.node_count == 2 ? 2 : 0);
     }
     admin_watch_close(&watch);
     mock_stop(&mock);

@@ -33,6 +33,8 @@ static inline void count_bytes(struct shard_link *link, uint64_t number, size_t 
         link->counted_size = 0;
     }
     link->counted_size += size;
+    if (size >= WIRE_BULK_SIZE_MIN)
+        wire_bulk_note(&link->large, size, now_ms);
     if (link->counted_size < SHARD_LINK_BULK_SIZE)
         return;
     if (link->counted_size >= LINK_MUCH_SIZE)
@@ -93,6 +95,7 @@ static void confirm(struct shard_link *link, uint64_t number, uint64_t now_ms)
         load->until_ms = base_earlier(load->until_ms, now_ms + pause_ms);
     }
     link->confirmed = number;
+    link->confirmed_ms = now_ms;
     link->pad_at_ms = now_ms + LINK_PAD_AFTER_MS;
 }
 
@@ -130,9 +133,19 @@ bool shard_link_came_late(const struct shard_link *link)
     return shard_link_is_behind(link) || link->is_out_of_order;
 }
 
+static bool queue_moves(const struct shard_link *link, uint32_t delay_ms, uint64_t moved_ms,
+                        uint32_t large_ms)
+{
+    enum { SHARERS = 4 }; /* A leader sends each entry to all its followers at once. */
+    return delay_ms > 0 && base_earlier(delay_ms, link->beacon_ms - moved_ms) <
+                               recent_ms(link) + (uint64_t)SHARERS * large_ms;
+}
+
 bool shard_link_has_queue(const struct shard_link *link)
 {
-    return link->delay_ms > 0 || link->sent_delay_ms > 0;
+    return queue_moves(link, link->delay_ms, link->seen_ms, link->large_ms) ||
+           queue_moves(link, link->sent_delay_ms, link->confirmed_ms,
+                       wire_bulk_ms(&link->large, link->beacon_ms));
 }
 
 /* They were sent after the last pulse that has arrived. The arrival of another message proves nothing: it may have
@@ -165,6 +178,10 @@ uint32_t shard_link_heard(struct shard_link *link, uint32_t incarnation,
     link->delay_ms = (uint32_t)base_earlier(overdue_ms, BASE_DELAY_MS_MAX);
     link->sent_delay_ms = beacon->delay_ms;
     link->beacon_ms = now_ms;
+    link->large_ms = beacon->large_ms;
+    if (link->seen != link->taken)
+        link->seen_ms = now_ms;
+    link->seen = link->taken;
     link->owes_answer |= beacon->asks;
     if (beacon->taken > link->confirmed && beacon->taken <= link->sent)
         confirm(link, beacon->taken, now_ms);
@@ -216,6 +233,7 @@ Torc__Wire__Beacon shard_link_beacon(struct shard_link *link, uint64_t now_ms)
     Torc__Wire__Beacon beacon = TORC__WIRE__BEACON__INIT;
     beacon.sent = link->sent;
     beacon.taken = link->taken;
+    beacon.large_ms = wire_bulk_ms(&link->large, now_ms);
     /* If the peer's beacons no longer arrive, its link is broken, not slow. */
     beacon.delay_ms = now_ms - link->beacon_ms < recent_ms(link) ? link->delay_ms : 0;
     beacon.asks = now_ms >= link->ask_at_ms && asks(link, now_ms);

@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/wire/paths.h"
 #include "lib/wire/torc.pb-c.h"
 
 enum {
@@ -29,7 +30,9 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
     uint64_t counted_size, counted_ms; /* The bytes that were sent since this time. */
     uint64_t bulk, bulk_ms;            /* The last message that was bulk, and its time. */
     uint64_t much_until_ms;            /* See shard_link_has_sent_much. */
-    uint64_t confirmed; /* The peer has got the messages up to this number, or missed them. */
+    uint64_t confirmed;    /* The peer has got the messages up to this number, or missed them. */
+    uint64_t confirmed_ms; /* When that number last rose. */
+    struct wire_bulk large;
     uint64_t asks_until_ms, ask_at_ms;
     bool owes_answer;
     uint32_t sent_delay_ms; /* The delay of these messages, by the peer's last beacon. */
@@ -52,6 +55,9 @@ struct shard_link {       /* Starts as all zero, but for the interval. */
     uint32_t late_ms;                 /* See shard_link_pulse_heard. */
     uint32_t delay_ms;                /* As of the peer's last beacon, */
     uint64_t beacon_ms;               /* which came at this time. */
+    uint32_t large_ms;                /* As in that beacon. */
+    uint64_t seen,
+        seen_ms; /* `taken` at that beacon, and the first beacon at which it was as high. */
 };
 
 /* Call these for each message on the first connection, in either direction. */
@@ -71,7 +77,8 @@ void shard_link_taken(struct shard_link *link, uint32_t incarnation, uint64_t nu
 bool shard_link_is_behind(const struct shard_link *link);
 /* Whether a beacon or another message has overtaken the last message, which may therefore be old. */
 bool shard_link_came_late(const struct shard_link *link);
-/* Whether the peer's last beacon has shown a queue in either direction. */
+/* Whether the peer's last beacon has shown a queue in either direction, and that queue still moves. A connection that
+ * waits for a lost packet has a queue too, but delivers nothing for longer than its largest message can explain. */
 bool shard_link_has_queue(const struct shard_link *link);
 /* For how long the oldest overtaken message has waited, at most. 0: there is none, or no pulse has come yet. */
 uint32_t shard_link_stuck_ms(const struct shard_link *link, uint64_t now_ms);

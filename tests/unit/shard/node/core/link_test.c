@@ -80,6 +80,20 @@ Test(link, the_sender_knows_of_its_own_queue)
     cr_assert_not(shard_link_has_queue(&sender) || shard_link_has_queue(&receiver));
 }
 
+/* TCP repeats a lost packet ever more rarely, while the beacons pass. A proxy helps then. */
+Test(link, a_connection_that_delivers_nothing_is_not_full)
+{
+    for (uint64_t i = 1; i <= 100; i++)
+        shard_link_sent(&sender, i, 2000, START_MS);
+    for (uint64_t i = 1; i <= 10; i++) {
+        shard_link_taken(&receiver, 1, i);
+        run(START_MS + 100 * i, START_MS + 100 * i + 99);
+        cr_assert(shard_link_has_queue(&sender) && shard_link_has_queue(&receiver));
+    }
+    run(START_MS + 1100, START_MS + 1300);
+    cr_assert_not(shard_link_has_queue(&sender) || shard_link_has_queue(&receiver));
+}
+
 /* Otherwise a first connection that is stuck would keep off elections for ever. */
 Test(link, beacons_end_if_the_message_never_arrives)
 {

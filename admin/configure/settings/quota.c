@@ -43,7 +43,7 @@ static void usage_print(const json_t *usage)
         stdout, "\n%s",
         used.row_count > 0
             ? ""
-            : "No stored user has a connection. `torc-admin user set` gives each team one.\n");
+            : "No stored user has a connection. `torc-admin user list` shows those users.\n");
     admin_table_print(&used, stdout);
     if (admin_json_get_truth(usage, "users_left_out"))
         puts("Routers have left out the users that use least. Their metrics have all.");

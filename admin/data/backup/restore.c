@@ -481,7 +481,7 @@ static const struct admin_usage usage = {
     "  torc-admin restore /backups/monday --missing --match 'user:*' --dry-run\n"
     "  torc-admin restore /backups/monday --missing --shift-expiries --log undo.log\n"
     "  torc-admin restore /archive --at '10m ago' --missing\n"
-    "  torc-admin restore /archive --at '10m ago' --replace --match user:42\n",
+    "  torc-admin restore /archive --at '10m ago' --replace --database 0 --match user:42\n",
     1, 1};
 
 int admin_restore_run(int argc, char **argv, const struct admin_point_source *points)

@@ -152,10 +152,10 @@ static void survey_show(const struct survey *survey, bool is_json)
     admin_table_print(&prefixes, out);
     if (!survey->is_whole)
         fprintf(out,
-                "\nThis is a sample of %s out of %s keys, so the prefixes' figures are estimates, "
+                "\nThis is a sample of %s keys, so the prefixes' figures are estimates, "
                 "and a key may be missing.\n"
                 "The fullest vnodes were read first. A longer --time reads more.\n",
-                admin_count(survey->read_keys).text, admin_count(survey->figures.total.keys).text);
+                admin_count(survey->read_keys).text);
     if (is_json)
         admin_json_print(json);
     else

@@ -21,6 +21,7 @@ sh_test(
     data = [
         "released_commands.txt",
         "//admin:torc-admin",
+        "//router/driver:torc-router",
         "//shard/driver:torc-shard",
     ],
     tags = [

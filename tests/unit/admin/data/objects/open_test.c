@@ -1,6 +1,7 @@
 #include "admin/data/objects/open.h"
 
 #include <criterion/criterion.h>
+#include <errno.h>
 #include <unistd.h>
 
 #include "tests/lib/scratch.h"
@@ -30,13 +31,13 @@ Test(open, only_a_writer_makes_a_directory)
 
 Test(open, a_dry_run_foresees_whether_a_directory_can_be_made)
 {
-    char dir[SCRATCH_PATH_SIZE], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    char dir[SCRATCH_PATH_SIZE];
     cr_assert(chdir(scratch_make(dir)) == 0);
     scratch_write(dir, "file", "text");
     cr_assert(admin_objects_could_write(".") && admin_objects_could_write("new/") &&
               admin_objects_could_write("s3://bucket/new"));
     cr_assert_not(admin_objects_could_write("new/deeper"));
     cr_assert_not(admin_objects_could_write("file"));
-    cr_assert_str_eq(failure, "file cannot be written: Not a directory");
+    cr_assert_eq(errno, ENOTDIR);
     scratch_remove(dir);
 }

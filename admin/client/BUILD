@@ -18,7 +18,6 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        "//admin/cli:text",
         "//lib/base",
         "//lib/monitor",
         "//lib/monitor:clients",

@@ -1,8 +1,8 @@
 #include "admin/client/reports.h"
 
+#include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/text.h"
 #include "lib/base/slice.h"
 #include "lib/base/version.h"
 #include "paxos/consensus.h"
@@ -293,8 +293,9 @@ static const char *version_of(struct admin_report_memory *memory,
 {
     if (from->version[0] != '\0' && strcmp(from->version, "0.1.0") != 0)
         return from->version;
-    const struct admin_text version = admin_text("0.%u.0", level_of(from->level_max));
-    return keep(memory, version.text, strlen(version.text) + 1);
+    char version[sizeof("0.4294967295.0")];
+    (void)snprintf(version, sizeof(version), "0.%u.0", level_of(from->level_max));
+    return keep(memory, version, strlen(version) + 1);
 }
 
 struct admin_node_report *admin_report_decode(const struct base_allocator *allocator,

@@ -227,7 +227,7 @@ static const struct admin_router_table *routers_read(struct admin_report_memory 
         .refused_peer = wire_router_text_fits(from->refused_peer) ? from->refused_peer : "");
 }
 
-/* A follower of 0.23 sends only the text. No other code of torc-admin reads a sentence of torc. */
+/* A follower of 0.23 sends only the text. */
 static bool is_superseded_for_previous_release(const Torc__Wire__ToolReport *from)
 {
     return base_starts_with(from->trouble, "a replica of the source has become a primary");

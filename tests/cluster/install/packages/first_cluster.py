@@ -67,7 +67,7 @@ def await_certificate(host):
 
 def files_under(folder):
     return {path.name: (hashlib.sha256(path.read_bytes()).digest(), path.stat().st_mode)
-            for path in folder.iterdir() if path.is_file() and path.suffix not in (".log", ".pid")}
+            for path in folder.iterdir() if path.is_file() and path.suffix not in (".log", ".nodes", ".pid")}
 
 
 # ---- As a user ----

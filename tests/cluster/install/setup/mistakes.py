@@ -65,7 +65,7 @@ def pids(name):
 
 def files(name):
     return {path: path.read_bytes() for path in [*Path(name).iterdir(), Path(name, ".setup/options")]
-            if path.is_file() and path.suffix not in (".log", ".pid")}
+            if path.is_file() and path.suffix not in (".log", ".nodes", ".pid")}
 
 
 def append(path, text):

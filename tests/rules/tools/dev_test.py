@@ -148,14 +148,15 @@ class DevTest(unittest.TestCase):
         return done.stdout.splitlines()[-1]
 
     def test_cases_and_programs_are_counted_in_each_tier(self):
-        # The 3 unit tests run twice, once with sanitizers. The other three tests run once.
+        # With --all the 3 unit tests run twice, once with sanitizers. The other three tests run once.
         tests = {
             "//a:x_test": {"tags": ["unit"], "log": synthesis(3, 3)},
             "//a:x_fuzz": {"tags": ["fuzz_replay"]},
             "//a:harness": {"tags": ["harness", "small"]},
             "//a:kill": {"tags": ["exclusive", "process"]},
         }
-        self.assertEqual(self.last_line(tests, 0), "9 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--all", "//a:all")), "9 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0), "6 passed, 0 failed")
 
     def test_the_quick_tests_are_the_unit_tests_and_those_with_the_tag(self):
         tests = {
@@ -212,7 +213,7 @@ class DevTest(unittest.TestCase):
         self.script("a/b/module.c", "changed")
         self.script("tests/unit/a/b/suite_test.c", "new")
         self.assertEqual(self.last_line(tests, 0, ("--all",)), "1224 passed, 0 failed")
-        self.assertEqual(self.last_line(tests, 0), "2220 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--all", "//a:all")), "2220 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "2220 passed, 0 failed")
 
     def test_continuous_integration_runs_what_a_newcomer_runs_and_then_all(self):

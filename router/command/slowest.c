@@ -1,9 +1,9 @@
 #include "router/command/slowest.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "lib/base/minmax.h"
+#include "lib/base/word.h"
 
 enum { KEPT_MS = 15 * 60 * 1000, HALF_LIFE_MS = 60 * 1000 };
 
@@ -44,8 +44,7 @@ static struct router_slow_call *place_of(struct router_slowest *slowest, Protobu
 {
     struct router_slow_call *lightest = slowest->calls;
     for (struct router_slow_call *at = slowest->calls; at < slowest->calls + slowest->count; at++) {
-        if (at->reported.name.len == name.len &&
-            strncasecmp((const char *)at->words[0], (const char *)name.data, name.len) == 0)
+        if (base_word_is(base_bytes_of(name.data, name.len), (const char *)at->words[0]))
             return at;
         if (weight_us(at, unix_us) < weight_us(lightest, unix_us))
             lightest = at;
@@ -66,6 +65,7 @@ void router_slowest_add(struct router_slowest *slowest, const struct router_slow
     torc__wire__slow_command__init(slow);
     slow->word_count = (uint32_t)word_count;
     slow->name = word_take(&at, call->words[0]);
+    call->words[0][slow->name.len] = '\0';
     if (word_count > 1)
         slow->argument = word_take(&at, call->words[1]);
     for (size_t i = 2; i < word_count; i++)

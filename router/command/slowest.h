@@ -19,7 +19,7 @@ struct router_slowest {
     struct router_slow_call {
         Torc__Wire__SlowCommand reported;
         uint64_t unix_us;
-        uint8_t words[4][ROUTER_SLOWEST_WORD_SIZE_MAX];
+        uint8_t words[4][ROUTER_SLOWEST_WORD_SIZE_MAX + 1]; /* The name ends with a zero. */
     } calls[ROUTER_SLOWEST_MAX];
     size_t count;
     Torc__Wire__SlowCommand *recent[ROUTER_SLOWEST_MAX];

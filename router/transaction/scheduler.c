@@ -63,6 +63,7 @@ struct sharing {
     struct router_batch *forming;
     size_t running_count;
     size_t member_count; /* The transactions in the running ones. */
+    bool is_limited;     /* Only for rounds: a window has closed a running one. */
 };
 
 /* One pass over all transactions. */
@@ -488,7 +489,8 @@ static bool round_join(struct pass *pass, struct router_transaction *transaction
 {
     struct router_batch *round = pass->rounds.forming;
     size_t large_count = LARGE_PART_COUNT * router_courier_map(pass->router->courier)->group_count;
-    bool are_large = base_earlier(pass->waiting_count, pass->rounds.member_count) >= large_count;
+    bool are_large = pass->waiting_count >= large_count &&
+                     (!pass->rounds.is_limited || pass->rounds.member_count >= large_count);
     size_t running_max = are_large ? LARGE_ROUNDS_MAX : SHARED_BATCHES_MAX;
     bool is_closed =
         round == NULL
@@ -724,6 +726,7 @@ static uint64_t running_note(struct pass *pass, const struct router_transaction 
     if (holds && is_shared && transaction == batch->first) {
         sharing->running_count++;
         sharing->member_count += batch->count;
+        sharing->is_limited |= batch->count_max < ROUTER_ROUND_COUNT_MAX;
     }
     if (is_shared && transaction->writes_to_shards)
         crowd_note(pass, connection_place_of(pass->all, transaction));

@@ -65,7 +65,6 @@ def writes(client, value):
 
 def machines_fail(cluster, pair, prometheus):
     cluster.set_clock(1, 30)
-    cluster.set_free(1, 8 * GIB)
     cluster.set_free(2, GIB // 2)
     (cluster.dir / "data3.slow").touch()
     alerts = [("TorcClockWrong", 1), ("TorcDiskFillsUp", 1), ("TorcDiskFull", 2), ("TorcSyncSlow", 3)]
@@ -81,6 +80,7 @@ def machines_fail(cluster, pair, prometheus):
     pair.running["drain"] = subprocess.Popen([processes.ADMIN, "node", "drain", "1", "--yes", "--nodes", pair.at(1)])
     alerts += [("TorcTransactionOld", pair.http(1)), ("TorcShardMisplaced", "torc-pair")]
 
+    cluster.set_free(1, 8 * GIB)  # This comes last, because one step raises its alert for only 2 s.
     prometheus.wait_for(*alerts)
     cluster.set_clock(1, 0)
     cluster.admin("quota", "set", 1, 0, expect=0)

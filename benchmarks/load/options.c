@@ -11,7 +11,7 @@ static const char help[] =
     "A closed loop of clients against a server on loopback; prints one line of JSON.\n"
     "\n"
     "  --backend NAME     resp, redis-cluster, etcd (its gRPC, port of the leader), libtorc\n"
-    "  --ports P[,P...]   ports of the servers; resp and etcd use the first\n"
+    "  --ports P[,P...]   ports of the servers; etcd uses the first\n"
     "  --cluster ID       libtorc: the cluster's id\n"
     "  --op OP            set, get, mix or fill (each key once). Only for etcd: mget (a Txn\n"
     "                     that reads ten keys), watch (a read, then a Txn that writes if the key\n"

@@ -111,8 +111,10 @@ static void resp_receive(struct load *load, struct load_connection *connection)
 
 static void resp_open(struct load *load)
 {
-    unsigned first = 0;
-    load_connect_all(load, &first, 1);
+    unsigned all[LOAD_PORTS_MAX];
+    for (unsigned i = 0; i < load->options.port_count; i++)
+        all[i] = i;
+    load_connect_all(load, all, load->options.port_count);
     for (unsigned i = 0; load->options.first != NULL && i < load->options.connections; i++) {
         struct load_connection *connection = &load->connections[i];
         load_append(connection, load->options.first, strlen(load->options.first));

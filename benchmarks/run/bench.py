@@ -33,10 +33,10 @@ import width  # noqa: E402
 import ycsb  # noqa: E402
 from figures import Row  # noqa: E402
 from processes import Failure, Refusal, check_ports, cpu_seconds, run, stay_on  # noqa: E402
-from servers import Client, Etcd, Redis, Server, Torc, redis_name, redis_server  # noqa: E402
+from servers import Client, Etcd, Redis, Server, Torc, TorcWithRouters, redis_name, redis_server  # noqa: E402
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
-PEERS = ("torc", "torc-libtorc", "torc-lease", "etcd", "redis")
+PEERS = ("torc", "torc-3", "torc-libtorc", "torc-lease", "etcd", "redis")
 OPS = ("set", "get", "mix")
 CLIENTS, PIPELINES, CHOICES = (1, 16, 64, 256), (1, 16), ("uniform", "zipf")
 LEASE_MS = 1000
@@ -464,8 +464,8 @@ class Run:
     def make_servers(self, round_number: int, wanted_cases: list[Row]) -> list[Server]:
         base, at = self.options.port, f"{self.folder}/round{round_number}"
         servers: list[Server] = []
-        if self.wants("torc", "torc-libtorc"):
-            servers.append(Torc(f"{at}/torc", base + PORTS["torc"]))
+        if self.wants("torc", "torc-3", "torc-libtorc"):
+            servers.append(TorcWithRouters(f"{at}/torc", base + PORTS["torc"]))
         if self.wants("torc-lease") and any(case["op"] == "get" for case in wanted_cases):
             servers.append(Torc(f"{at}/torc-lease", base + PORTS["torc-lease"], LEASE_MS))
         if self.wants("etcd"):

@@ -14,10 +14,10 @@ import capacity
 import cgroups
 import outputs
 from filled import Found, bar_table, judged, say, verdicts
-from limited import (CLIENTS_PER_NODE, KEYS_PER_NODE, NODE_SETTINGS, OPS, PIPELINE, ROUTER, ROUTER_SETTINGS,
+from limited import (CLIENTS_PER_NODE, KEYS_PER_NODE, NODE_SETTINGS, OPS, PIPELINE, ROUTER_SETTINGS,
                      Limited, resp_options)
 from processes import Failure, Process, run, wait_until
-from servers import ADMIN, BIN, FILL, LOAD
+from servers import ADMIN, BIN, FILL, LOAD, ROUTER
 
 HOSTS, FEW, MANY = 3, 1, 4  # FEW and MANY count the nodes of a host, and also its routers.
 QUOTA_PERCENT, SECONDS = 5, 6  # With this quota, 24 processes and their clients fit into two CPUs.

@@ -17,9 +17,8 @@ from typing import NamedTuple
 import outputs
 from cold import install_kvrocks
 from filled import Found, bar_table, judged, say
-from limited import ROUTER, serves
 from processes import Failure, Process, cpu_seconds, run, wait_until
-from servers import Kvrocks, Torc, redis_name, redis_server
+from servers import Kvrocks, Torc, redis_name, redis_server, start_router
 
 CLIENTS, REQUESTS, FEW = 64, 30000, 1000
 NUMBER = "__rand_int__"  # redis-benchmark puts 12 digits here, below the case's `spread`.
@@ -117,15 +116,10 @@ def start_servers(options: argparse.Namespace, folder: str, stack: contextlib.Ex
 
 def add_routers(torc: Server, folder: str, stack: contextlib.ExitStack) -> dict[int, int]:
     """Starts two further routers. Returns their process ids by their ports."""
-    with open(f"{folder}/torc/cluster.json", encoding="utf-8") as stream:
-        cluster = json.load(stream)["cluster"]
     pids = {}
     for port in range(torc.port + ROUTER_PORT_OFFSET, torc.port + ROUTER_PORT_OFFSET + 2):
-        settings = [f"cluster={cluster}", f"seeds=tcp://127.0.0.1:{torc.port + 1}", f"id=r{port}",
-                    f"resp.listen=127.0.0.1:{port}"]
-        router = Process([ROUTER, *(word for one in settings for word in ("--set", one))], f"{folder}/router{port}.log")
+        router = start_router(f"{folder}/torc", torc.port, port)
         stack.callback(router.end)
-        wait_until(lambda: serves(port), f"the router at port {port} serves")
         pids[port] = router.pid
     return pids
 

@@ -67,7 +67,7 @@ def ratios(rows: list[Row]) -> list[Row]:
     found = index(rows)
     listed = []
     for case in dict.fromkeys(case_of(row) for row in rows):
-        for ours in ("torc", "torc-libtorc", "torc-lease"):
+        for ours in ("torc", "torc-3", "torc-libtorc", "torc-lease"):
             for theirs in ("etcd", "redis"):
                 value = ratio(found, case, ours, theirs)
                 if value is not None:
@@ -167,7 +167,8 @@ def table(rows: list[Row]) -> str:
 def peer_table(rows: list[Row], redis: str = "Redis") -> str:
     """Formats the main figures with a column for each peer. etcd has that of its faster client."""
     found = index(rows)
-    titles = {"torc": "torc", "torc-libtorc": "libtorc", "torc-lease": "leases", "etcd": "etcd", "redis": redis}
+    titles = {"torc": "torc", "torc-3": "three routers", "torc-libtorc": "libtorc", "torc-lease": "leases",
+              "etcd": "etcd", "redis": redis}
     peers = [peer for peer in titles if any(peer == measured for _, measured in found)]
     cells: dict[str, Callable[[Row], str]] = {
         "{}, per second": lambda row: range_text(row["ops_s"]),

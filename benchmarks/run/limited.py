@@ -11,7 +11,7 @@ from typing import NamedTuple
 from cgroups import words_in
 from filled import Found, results, start
 from processes import Failure, Process, machine_ticks, run, wait_until
-from servers import ADMIN, BIN, LOAD, Etcd, Redis, Torc, redis_name
+from servers import ADMIN, LOAD, Etcd, Redis, Torc, redis_name, start_router
 from transactions import PAIR, owners_of
 
 CLIENTS_PER_NODE, PIPELINE, KEYS_PER_NODE, COPIES = 64, 16, 10000, 3
@@ -27,7 +27,7 @@ ETCD_FLAGS = ["--heartbeat-interval", "1000", "--election-timeout", "10000"]
 OPS = {"set": "SET", "keys": "SET in the order keys", "get": "GET", "plain": "plain SET",
        "multi": "two-shard MULTI"}
 ORDERS = ("set", "keys")  # These run in every form.
-ROUTER, ROUTERS_MAX = f"{BIN}/router/driver/torc-router", 3
+ROUTERS_MAX = 3
 
 
 class Form(NamedTuple):
@@ -68,14 +68,6 @@ def resp_options(op: str) -> list[str]:
 def router_info(port: int) -> dict[str, str]:
     lines = run(["redis-cli", "-p", str(port), "INFO", "torc"]).splitlines()
     return dict(line.split(":", 1) for line in lines if ":" in line)
-
-
-def serves(port: int) -> bool:
-    """DBSIZE needs every shard, so the router then knows all leaders."""
-    try:
-        return run(["redis-cli", "-p", str(port), "DBSIZE"]).strip().isdigit()
-    except Failure:
-        return False
 
 
 class Usage(NamedTuple):
@@ -188,14 +180,10 @@ class LimitedTorc(Limited):
 
     def add_router(self) -> None:
         port = self.torc.port + self.size + len(self.ports)
-        settings = [f"cluster={self.torc.cluster}", f"seeds=tcp://127.0.0.1:{self.torc.port + 1}", f"id=r{port}",
-                    f"resp.listen=127.0.0.1:{port}", "memory=512MiB", *ROUTER_SETTINGS]
-        router = Process([ROUTER, *(word for one in settings for word in ("--set", one))],
-                         f"{self.torc.folder}-router{port}.log")
+        router = start_router(self.torc.folder, self.torc.port, port, "memory=512MiB", *ROUTER_SETTINGS)
         self.more_routers.append(router)
         self.routers.append(router.pid)
         self.ports.append(port)
-        wait_until(lambda: serves(port), f"the router at port {port} serves")
 
     def use(self, form: Form) -> None:
         """Routers start only when a form needs them, because even an idle one takes some of the nodes' quotas."""

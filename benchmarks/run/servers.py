@@ -18,6 +18,7 @@ from processes import Failure, Process, cpu_seconds, run, wait_until
 BIN = "bazel-bin"
 LOAD = f"{BIN}/benchmarks/load/torc-load"
 ADMIN = f"{BIN}/admin/torc-admin"
+ROUTER = f"{BIN}/router/driver/torc-router"
 VALKEY = os.path.abspath(f"{__file__}/../../../tools/build/unpacked-valkey9/bin/valkey-server")
 FILL = ["--op", "fill", "--clients", "16", "--pipeline", "16"]
 # Servers are idle if they use less than QUIET_SHARE of a CPU for QUIET_SECONDS. A node of torc begins some flushes
@@ -80,6 +81,25 @@ def wait_until_quiet(pids: list[int], limit: float = 300) -> None:
         now = cpu_seconds(pids)
         quiet = quiet + 1 if now - before < QUIET_SHARE else 0
         before = now
+
+
+def serves(port: int) -> bool:
+    """DBSIZE needs every shard, so the router then knows all leaders."""
+    try:
+        return run(["redis-cli", "-p", str(port), "DBSIZE"]).strip().isdigit()
+    except Failure:
+        return False
+
+
+def start_router(folder: str, first_port: int, port: int, *settings: str) -> Process:
+    """Starts a further router for the cluster of `./dev up` in that folder, and waits until it serves."""
+    with open(os.path.join(folder, "cluster.json"), encoding="utf-8") as stream:
+        cluster = json.load(stream)["cluster"]
+    settings = (f"cluster={cluster}", f"seeds=tcp://127.0.0.1:{first_port + 1}", f"id=r{port}",
+                f"resp.listen=127.0.0.1:{port}", *settings)
+    router = Process([ROUTER, *(word for one in settings for word in ("--set", one))], f"{folder}-router{port}.log")
+    wait_until(lambda: serves(port), f"the router at port {port} serves")
+    return router
 
 
 class Torc:
@@ -152,6 +172,31 @@ class Torc:
         if self.started and os.path.exists(os.path.join(self.folder, "cluster.json")):
             run([self.admin, "dev", "down", "--dir", self.folder], 60)
             self.started = False
+
+
+class TorcWithRouters(Torc):
+    """The same cluster with two further routers. Only the client "torc-3" uses those."""
+
+    def __init__(self, folder: str, port: int) -> None:
+        super().__init__(folder, port)
+        self.router_ports = [port, port + self.nodes + 1, port + self.nodes + 2]
+        self.routers: list[Process] = []
+
+    def start(self) -> None:
+        super().start()
+        self.routers.extend(start_router(self.folder, self.port, port) for port in self.router_ports[1:])
+
+    def pids(self) -> list[int]:
+        return super().pids() + [router.pid for router in self.routers]
+
+    def clients(self) -> list[Client]:
+        command = [LOAD, "--backend", "resp", "--ports", ",".join(map(str, self.router_ports))]
+        return [Client(self, "torc-3", command), *super().clients()]
+
+    def stop(self) -> None:
+        for router in self.routers:
+            router.end()
+        super().stop()
 
 
 class Etcd:

@@ -207,6 +207,8 @@ struct router_lane {
     uint32_t busy_rounds;
     size_t peak_work; /* The highest `work` since the limit last decayed. */
     uint64_t decay_at_us;
+    uint64_t part_round; /* The last round that had a part for this lane, */
+    size_t part_work;    /* and the work of that part. */
 
     size_t booked[2];        /* The work of the bookings, by is_light. */
     size_t overbooking;      /* Bookings may exceed the window by so much. */
@@ -417,8 +419,7 @@ struct router_courier {
     struct router_courier_config config;
     struct router_courier_sink sink;
     bool reports_writes;
-    uint64_t
-        rounds_limited_until_us; /* Until then, the windows limit rounds: see router_lane_fills. */
+    uint64_t forming_round, rounds_limited_until_us; /* See router_lane_fills. */
     bool adds_light;
     bool has_full_lane; /* As in any group. */
     struct base_prng prng;

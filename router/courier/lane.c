@@ -74,16 +74,26 @@ static bool limits_rounds(const struct router_courier *courier, const struct rou
     return lane->kind == ROUTER_LANE_WRITES && courier->now_us < courier->rounds_limited_until_us;
 }
 
-bool router_lane_fills(struct router_courier *courier, struct router_lane *lane, size_t work,
-                       uint64_t lasts_us)
+void router_lanes_begin_round(struct router_courier *courier)
 {
-    if (work < lane->window.allowed / BATCHES_MIN ||
+    courier->forming_round++;
+}
+
+bool router_lane_fills(struct router_courier *courier, struct router_lane *lane, size_t work)
+{
+    lane->part_work = work + (lane->part_round == courier->forming_round ? lane->part_work : 0);
+    lane->part_round = courier->forming_round;
+    if (lane->part_work < lane->window.allowed / BATCHES_MIN ||
         !(limits_rounds(courier, lane) || is_overloaded(lane, lane->window.allowed)))
         return false;
-    lane->window.used_us =
-        courier->now_us; /* Or the window, and with it the rounds, could not grow. */
-    courier->rounds_limited_until_us = courier->now_us + lasts_us;
+    /* Or the window, and with it the rounds, could not grow. */
+    lane->window.used_us = courier->now_us;
     return true;
+}
+
+void router_lanes_limit_rounds(struct router_courier *courier, uint64_t lasts_us)
+{
+    courier->rounds_limited_until_us = courier->now_us + lasts_us;
 }
 
 static uint64_t timeout_us(const struct router_courier *courier)

@@ -42,10 +42,12 @@ uint64_t router_lane_id(const struct router_lane *lane);
 size_t router_lane_limit(const struct router_lane *lane);
 /* The most work that transactions should join in one request. A slow shard needs long for a larger one. */
 size_t router_lane_batch_max(const struct router_lane *lane);
-/* Whether a round must take no further commands, since its part for this lane has so much work. If so, the windows of all
- * shards limit the rounds for lasts_us. */
-bool router_lane_fills(struct router_courier *courier, struct router_lane *lane, size_t work,
-                       uint64_t lasts_us);
+/* A new round forms. Its parts have no work yet. */
+void router_lanes_begin_round(struct router_courier *courier);
+/* Adds work to that round's part for the lane. Returns whether the round must take no further commands. */
+bool router_lane_fills(struct router_courier *courier, struct router_lane *lane, size_t work);
+/* Call it when a part is full. The windows of all shards then limit the rounds for so long. */
+void router_lanes_limit_rounds(struct router_courier *courier, uint64_t lasts_us);
 
 enum router_lane_room {
     ROUTER_LANE_OPEN,

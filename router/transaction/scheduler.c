@@ -55,7 +55,6 @@ struct router_claimed {
     bool is_in_crowd;
     uint32_t round_count; /* Its transactions in the round that is forming. */
     struct router_handover *handover;
-    size_t part_work; /* Only for a group: the work of its part in that round. */
 };
 
 /* The batches that connections share only to save work. */
@@ -472,14 +471,14 @@ static void round_close_if_full(struct router *router, struct router_batch *roun
 {
     const struct router_transaction *last = round->last;
     for (size_t i = 0, count = last->claim_count; i < count; i++) {
-        uint32_t group = last->claims[i].group;
-        struct router_lane *lane = router_lane_of(router->courier, group, ROUTER_LANE_WRITES);
-        struct router_claimed *part =
-            place_of(router_transactions_of(router), group * UINT64_C(0xc2b2ae3d27d4eb4f));
-        part->part_work += router_work_of(count, last->statements.bytes.size) / count;
-        if (lane != NULL && router_lane_fills(router->courier, lane, part->part_work,
-                                              router_rounds_patience_us(router)))
+        struct router_lane *lane =
+            router_lane_of(router->courier, last->claims[i].group, ROUTER_LANE_WRITES);
+        if (lane != NULL &&
+            router_lane_fills(router->courier, lane,
+                              router_work_of(count, last->statements.bytes.size) / count)) {
+            router_lanes_limit_rounds(router->courier, router_rounds_patience_us(router));
             round->count_max = round->count;
+        }
     }
 }
 
@@ -512,6 +511,7 @@ static bool round_join(struct pass *pass, struct router_transaction *transaction
     if (round == NULL) {
         round = pass->rounds.forming = batch_new(pass->router, transaction, ROUTER_ROUND_COUNT_MAX);
         round->is_round = true;
+        router_lanes_begin_round(pass->router->courier);
     }
     batch_add(round, transaction);
     round_close_if_full(pass->router, round);
@@ -779,7 +779,7 @@ static void form_batches(struct router *router)
     all->lapse_at_us = BASE_NEVER;
     keys_note(all);
     for (at = all->first; at != NULL; at = at->next) {
-        claims += 2 * at->claim_count + 2; /* Also their groups, its connection and its pattern. */
+        claims += at->claim_count + 2; /* Its connection and its pattern. */
         pass.waiting_count += at->batch == NULL;
         pass.count++;
     }

@@ -703,7 +703,7 @@ static bool obstacle_is_named(void)
 }
 
 /* Every vnode moves at the first try, however large it is and however fast clients write to it. Prints
- * the table in shard/move/README.md. */
+ * a table of the results. */
 Test(mover_speed, a_hundred_thousand_writes_a_second)
 {
     static const struct {

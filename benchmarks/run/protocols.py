@@ -1,7 +1,7 @@
 """./dev bench --protocols: Multi-Paxos beside Raft, and two-phase beside three-phase commit.
 
 Each combination has a cluster of its own. The clusters take short turns, so that a machine whose speed drifts treats
-them alike. docs/understand/protocols.md has the results.
+them alike. docs/understand/protocols.md has the conclusions.
 """
 
 import argparse

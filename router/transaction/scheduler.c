@@ -429,6 +429,11 @@ static bool goes_alone(const struct router *router, const struct router_transact
            router_transaction_lacks_leader(router, transaction);
 }
 
+static bool has_left_rounds(const struct router_transaction *transaction)
+{
+    return transaction->avoids_company && transaction->refused_us != 0;
+}
+
 /* ---- Shared batches ---- */
 
 /* Counts the connection of a transaction that writes to several shards. */
@@ -655,6 +660,12 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
         return !own->blocked && round_join(pass, transaction, own);
     if (own->batch != NULL || own->blocked)
         return batch_join(pass, transaction);
+    /* One that has left the rounds goes without the later commands of its connection, whose keys it would lock too. */
+    if (has_left_rounds(transaction)) {
+        bool has_joined = batch_join(pass, transaction);
+        own->blocked = true;
+        return has_joined;
+    }
     bool wants_round = (forms_rounds || (pass->may_form_round && transaction->is_cut)) &&
                        !goes_alone(router, transaction);
     struct router_pipeline_plan plan = {.count = 1,
@@ -715,9 +726,12 @@ static uint64_t running_note(struct pass *pass, const struct router_transaction 
 {
     struct router_batch *batch = transaction->batch;
     struct places places;
+    /* Those that have left the rounds have met locks already. Side by side they would only wait for each other. */
+    uint64_t claim_us =
+        has_left_rounds(batch->first) ? router_rounds_patience_us(pass->router) : CLAIM_US;
     uint64_t until_us = batch->is_round
                             ? batch->lapses_us
-                            : batch->began_us + CLAIM_US + (uint64_t)batch->reserve_ms * 1000;
+                            : batch->began_us + claim_us + (uint64_t)batch->reserve_ms * 1000;
     bool holds = pass->router->now_us < until_us &&
                  (batch->is_round || claims_keys(pass->router, transaction));
     bool is_shared =

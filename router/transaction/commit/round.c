@@ -395,8 +395,7 @@ static void commits_send(struct router_round *round)
 
 /* ---- The prepare ---- */
 
-/* It goes without the later commands of its connection, whose keys its commit would lock too. A command on one key waits
- * in its shard, where it passes later parts, and so must not wait in the router. */
+/* A command on one key waits in its shard, where it passes later parts, and so must not wait in the router. */
 static void leave_rounds(struct router_transaction *transaction)
 {
     transaction->avoids_company = true;
@@ -406,7 +405,8 @@ static void leave_rounds(struct router_transaction *transaction)
 }
 
 /* A two-phase commit makes the shards refuse others. If those all took one too, the rounds would never come back. So only
- * one leaves in each period of the patience, and the others try again after pauses, for half of their time. */
+ * one leaves in each period of the patience, and the others try again after pauses, for half of their time. Those
+ * that leave then share commits on their common keys. One by one they could take so long that all others leave too. */
 static void refusal_of_several_keys_note(struct router_round *round,
                                          struct router_transaction *transaction)
 {
@@ -421,7 +421,7 @@ static void refusal_of_several_keys_note(struct router_round *round,
         return;
     }
     rounds->may_leave_us = router->now_us + round->patience_us;
-    leave_rounds(transaction);
+    transaction->avoids_company = true;
 }
 
 /* Chooses how a transaction goes on that was cut for its own operations. */

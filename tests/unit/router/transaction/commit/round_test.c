@@ -174,11 +174,35 @@ Test(round, only_one_of_the_refused_transactions_leaves_the_rounds_and_it_goes_a
     routed_run(200);
     size_t left_count = 0;
     for (const struct router_transaction *at = all->first; at != NULL; at = at->next)
-        left_count += at->avoids_company && at->batch_count_max == 1;
+        left_count += at->avoids_company ||
+                      (at->batch != NULL && !at->batch->is_round && at->batch->count > 1);
     trio_disk_hold(routed.trio, 3, false);
     cr_assert_eq(left_count, 1);
     EXPECT_WITHIN(0, 300, "+OK\r\n+OK\r\n");
     EXPECT_REPLY(1, "+OK\r\n+OK\r\n");
+}
+
+/* One by one they could take so long that all newcomers leave the rounds too, and so for ever. */
+Test(round, transactions_that_leave_the_rounds_share_a_commit)
+{
+    struct router_transactions *all = router_transactions_of(routed.router);
+    all->crowded_until_us = 0;
+    trio_disk_hold(routed.trio, 3, true);
+    routed_send(2, "MSET $3 100 $2 100");
+    EXPECT_ERROR(2);
+    all->crowded_until_us = BASE_NEVER;
+    for (uint32_t client = 0; client < ROUTED_CLIENTS; client++)
+        routed_send(client, "MSET $1 1 $2 1");
+    size_t largest = 0;
+    for (int ms = 0; ms < 900; ms++) {
+        routed_run(1);
+        for (const struct router_transaction *at = all->first; at != NULL; at = at->next) {
+            if (at->batch != NULL && !at->batch->is_round && at->batch->count > largest)
+                largest = at->batch->count;
+        }
+    }
+    trio_disk_hold(routed.trio, 3, false);
+    cr_assert_geq(largest, 2);
 }
 
 Test(round, a_pipeline_of_single_writes_and_reads_of_several_keys_is_one_round)

@@ -6,8 +6,7 @@
 
 enum { PENDING_NONE = UINT32_MAX };
 
-/* An element of an array that grows with the load. Used slots form a list in order of arrival, free slots another one.
- */
+/* Used slots form a list in order of arrival, and free slots form another one. */
 struct pending_slot {
     struct wire_client_id client;
     uint64_t number;

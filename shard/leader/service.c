@@ -1,3 +1,13 @@
+/*
+ * Admits clients' requests, follows the leadership, and turns the outcomes of applied entries into answers
+ * (docs/understand/writes.md). A write passes up to three queues on its way into an entry:
+ *
+ *     `gate` (under overload) ──▶ `blocked` (behind a lock or a move) ──▶ `waiting` (for the next entry)
+ *
+ * A write with keys in several groups goes from the gate to transactions.c instead. Each write is *pending* until its
+ * answer, and a retry of a pending write only changes the route of that answer. A follower keeps no write: when the
+ * leadership ends, the service answers all pending writes and empties the queues.
+ */
 #include "shard/leader/service.h"
 
 #include <string.h>
@@ -250,8 +260,7 @@ enum torc_status shard_service_trim_journal(struct shard_service *service, uint6
     return shard_service_has_to_trim(service) ? TORC_BUSY : TORC_OK;
 }
 
-/* Whether the request needs a transaction over several groups. Then `groups` has the group of each
- * operation. */
+/* If this returns true, `groups` has the group of each operation. */
 static bool spans_groups(struct shard_service *service, const struct wire_request *request)
 {
     service->groups =
@@ -363,7 +372,6 @@ bool service_admit_write(struct shard_service *service, const struct wire_reques
     return status == TORC_OK;
 }
 
-/* Takes one request that writes. Queues it, starts a transaction for it, or answers it. */
 static void admit_write(struct shard_service *service, const struct wire_request *request,
                         uint64_t route, uint64_t stamp, struct shard_turn *turn)
 {
@@ -388,10 +396,7 @@ static void admit_write(struct shard_service *service, const struct wire_request
 
 /* ---- Leadership ---- */
 
-/* The generation may have changed without a turn in which this replica did not lead. So the old
- * leadership is ended completely before a new one begins.
- *
- * Queued requests did nothing, so their answer is NOT_LEADER. For proposed ones it is NO_ANSWER:
+/* Queued requests did nothing, so their answer is NOT_LEADER. For proposed ones it is NO_ANSWER:
  * the next leader may still find them decided. */
 static void stop_leading(struct shard_service *service, struct shard_turn *turn)
 {
@@ -421,6 +426,7 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
                                struct shard_turn *turn)
 {
     bool leads = info->role == CONSENSUS_LEADER;
+    /* The replica may have lost the leadership and won it again since the last turn. */
     if (shard_service_leads(service) &&
         (!leads || !base_generation_equal(info->generation, service->leadership.generation)))
         stop_leading(service, turn);
@@ -571,20 +577,18 @@ void service_answer_pending(struct shard_service *service, struct wire_client_id
     turn->replies.wait = (struct shard_wait){0};
 }
 
-/* A request found a locked key when it was applied, and did nothing. Queues it until the lock is
- * released, if its client waits here. */
+/* The request found a locked key when it was applied, and did nothing. */
 static void block(struct shard_service *service, const struct shard_outcome *outcome,
                   struct shard_turn *turn)
 {
     uint64_t detail;
-    struct wire_request request = service_read_queued(outcome->answer);
+    struct wire_request request = wire_request_reread(outcome->answer);
     if (shard_pending_has(service->pending, outcome->client, outcome->number) &&
         !service_block(service, &request, turn->now_ms, &detail))
         service_refuse_waiter(service, &request, detail, turn);
 }
 
-/* Reports the time of a measured entry to the moves, which slow down when clients' writes do, and to
- * the rule for the next entry. */
+/* Moves slow down when clients' writes do, and entries overlap when commits are slow. */
 static void time_writes(struct shard_service *service, struct shard_turn *turn)
 {
     struct shard_machine_info info;
@@ -607,7 +611,7 @@ static void requeue(struct shard_service *service, const struct shard_outcome *o
                     struct shard_turn *turn)
 {
     uint64_t detail = 0;
-    struct wire_request request = service_read_queued(outcome->answer);
+    struct wire_request request = wire_request_reread(outcome->answer);
     if (!shard_pending_has(service->pending, outcome->client, outcome->number))
         return;
     if (shard_throttle_is_in_debt(&service->throttle) && service_is_paced(&request))
@@ -618,7 +622,6 @@ static void requeue(struct shard_service *service, const struct shard_outcome *o
         service_refuse_waiter(service, &request, detail, turn);
 }
 
-/* The context of wake_send. */
 struct waking {
     const struct shard_service *service;
     struct shard_turn *turn;
@@ -762,5 +765,15 @@ void shard_service_check(const struct shard_service *service)
     if (!shard_group_is_stalled(service->group))
         shard_transactions_check(service->txns);
     shard_moves_check(service->moves);
+    service_reads_check(service);
+    TORC_ASSERT(shard_service_leads(service) ||
+                (shard_pending_count(service->pending) == 0 && service->gate.count == 0 &&
+                 service->blocked.end == 0 && service->waiting.end == 0));
+    /* Without a further pass of service_unblock, a waiter would outlive its deadline. */
+    TORC_ASSERT(service->waiters.pass_at_ms != BASE_NEVER || service->unlocked ||
+                (service->blocked.end == 0 && service->waiters.read_slots == 0));
+    /* The next leader takes no write while this replica holds the shard's ticket. */
+    TORC_ASSERT(service->expiries.shard_ticket == 0 || service->expiries.leads ||
+                service->expiries.last_slot != 0);
     TORC_ASSERT(shard_pending_count(service->pending) <= service->config.pending_max);
 }

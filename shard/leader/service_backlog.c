@@ -154,7 +154,7 @@ bool service_gate_takes(struct shard_service *service, const struct wire_request
 
 static struct wire_request request_of(const struct shard_held *held)
 {
-    return service_read_queued(base_bytes_of(held->request, held->size));
+    return wire_request_reread(base_bytes_of(held->request, held->size));
 }
 
 /* An overdue part of an open stage starts, or the stage would time out. */

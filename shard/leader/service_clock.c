@@ -83,7 +83,7 @@ static struct wire_request with_keys(struct wire_request request)
                                              request.encoded.size - SHARD_TXN_VALUE_AT),
                                &prepare);
     TORC_ASSERT(status == TORC_OK); /* This leader wrote it. */
-    return service_read_queued(prepare.request);
+    return wire_request_reread(prepare.request);
 }
 
 void service_convert_expiries(const struct shard_service *service, struct shard_waiting *queue,
@@ -92,7 +92,7 @@ void service_convert_expiries(const struct shard_service *service, struct shard_
     if (service->clock_ahead_ms == 0)
         return;
     uint8_t *bytes = queue->bytes + queue->end - size;
-    struct wire_request request = with_keys(service_read_queued(base_bytes_of(bytes, size)));
+    struct wire_request request = with_keys(wire_request_reread(base_bytes_of(bytes, size)));
     uint8_t *ops = bytes + (request.ops.data - bytes);
     struct wire_op op;
     for (size_t at = 0, cursor = 0; wire_op_next(&request, &cursor, &op); at = cursor) {

@@ -1,8 +1,4 @@
-/*
- * shard/leader/service_int -- shared by the files of the service: service.c (requests, leadership
- * and outcomes), service_turn.c (the leader's turn), service_clock.c, service_locks.c,
- * service_reads.c, service_claim.c, service_fetch.c and service_recover.c.
- */
+/* shard/leader/service_int -- the state and the functions that service.c and the files service_*.c share. */
 #ifndef TORC_SHARD_LEADER_SERVICE_INT_H
 #define TORC_SHARD_LEADER_SERVICE_INT_H
 
@@ -45,8 +41,7 @@ struct service_reads {
     uint64_t look_at_ms; /* While it is parked: when its deadlines are checked next. */
     uint64_t came_ms;
     struct shard_wait wait;
-    uint64_t
-        confirmed_clock; /* The group's clock after the first consensus read. 0: none has ended. */
+    uint64_t confirmed_clock; /* The group's clock after their first proof. 0: they have none. */
     /* Not 0: the stamp by which one of them has met an expiry. They keep it: by each newer stamp, another field of
      * a hash might have expired. */
     uint64_t stamp;
@@ -61,9 +56,8 @@ struct service_waiters {
 struct service_all_waiters {
     struct service_waiters writes, reads;
     uint32_t read_slots;
-    size_t read_bytes; /* Size of the buffers of these slots. */
-    uint64_t
-        pass_at_ms; /* When service_unblock looks at them at the latest. BASE_NEVER: none wait. */
+    size_t read_bytes;   /* Size of the buffers of these slots. */
+    uint64_t pass_at_ms; /* The latest time for the next pass. BASE_NEVER: no request waits. */
 };
 
 /* Reads of the message that shard_service_request is taking. */
@@ -107,12 +101,10 @@ struct service_stages_off {
 
 /* The leader refuses operations of parts for these reasons (service_rounds.c). */
 struct service_rounds {
-    struct base_hash_table
-        wanted; /* The hashes of the keys for which requests wait that pass no part. */
+    struct base_hash_table wanted; /* The hashes of keys that waiting requests need free. */
     bool are_all_wanted;
     uint64_t refuses_until_ms;
-    struct wire_client_id
-        last_client; /* With last_number: the last prepare that it has admitted. */
+    struct wire_client_id last_client; /* With last_number: the last admitted prepare. */
     uint64_t last_number;
     bool has_met; /* This replica has queued a part in this leadership, or has found one. */
 };
@@ -142,8 +134,7 @@ struct shard_service {
     struct service_rounds rounds;
     struct shard_next_entry next_entry;
     uint64_t entry_at_ms; /* When `waiting` is due. BASE_NEVER: it waits for no time. */
-    bool
-        requeued; /* Since the leader's last turn, an entry has given writes back, or made room for some. */
+    bool requeued; /* Since the last turn, an entry has given writes back or made room for some. */
     struct shard_reservations *reservations;
     struct shard_listeners listeners;
     struct shard_feed *feed;
@@ -310,12 +301,7 @@ void service_gate_refuse(struct shard_service *service, struct shard_turn *turn)
 
 /* service_turn.c */
 
-/* Decodes a queued request. It needs no check of the limits: clients' requests were checked on
- * arrival, and the leader's own requests, such as a chunk of a vnode, may exceed the limits. */
-struct wire_request service_read_queued(
-    struct base_bytes
-        bytes); /* Empties a queue and answers its requests NOT_LEADER. They did nothing, so the requesters may send
- * them to another node. */
+/* Empties a queue and answers its requests NOT_LEADER, since they have done nothing. */
 void service_waiting_refuse(struct shard_service *service, struct shard_waiting *waiting,
                             struct shard_turn *turn);
 
@@ -386,5 +372,6 @@ void service_reads_unlock(struct shard_service *service, struct shard_turn *turn
 void service_reads_walk_on(struct shard_service *service, struct shard_turn *turn);
 /* Begins new consensus reads for all reads that need one, once the group's clock needs no TICK. */
 void service_reads_begin_again(struct shard_service *service, struct shard_turn *turn);
+void service_reads_check(const struct shard_service *service);
 
 #endif /* TORC_SHARD_LEADER_SERVICE_INT_H */

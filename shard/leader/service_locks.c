@@ -1,9 +1,9 @@
 /*
- * shard/leader/service_locks -- requests of this group that wait for transactions, reservations or
- * moving vnodes, and transactions that give way to them.
+ * Holds back the requests that meet a lock, a reservation or a moving vnode, and makes new transactions give way to
+ * them (docs/understand/transactions.md#locks). Replicas test the locks again when they apply a write.
  *
- * Waiters have a bounded share of the leader's places, and go at their deadline. Otherwise one key
- * that stays locked would stop the requests on all others. A refused waiter waits in its router.
+ * The leader refuses a request if too many wait already, or once its deadline has passed. Otherwise one key that stays
+ * locked would stop the requests on all other keys. A refused request waits in its router.
  */
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
@@ -264,7 +264,7 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn)
     struct base_bytes rest = shard_waiting_bytes(&service->blocked);
     struct shard_waiting kept = shard_waiting_empty(service->allocator, service->blocked.size_max);
     while (rest.size > 0) {
-        struct wire_request request = service_read_queued(rest);
+        struct wire_request request = wire_request_reread(rest);
         bool waits = must_wait(service, &request);
         if (service_stage_gives_way(service, &request, turn->now_ms)) {
             waiter_answer(service, &request, WIRE_CHECK_FAILED, SERVICE_PART_AGAIN, turn);

@@ -1,3 +1,11 @@
+/*
+ * Answers reads (docs/understand/reads.md). The reads of one message share a *slot* of the array `reads`, and wait for
+ * one *consensus read*, which proves that this replica still led after they came. Any later state is new enough for
+ * them. So a read that then waits for a lock, for the disk or for a later turn needs no further proof.
+ *
+ * A slot that waits for a proof has none of the flags `locked`, `parked` and `deferred`, since each of them would let it
+ * run. STALE reads need no proof, and have a slot only while they are parked. A follower has no other slots.
+ */
 #include <string.h>
 
 #include "lib/base/assert.h"
@@ -24,6 +32,11 @@ void service_list_append(const struct shard_service *service, struct service_lis
 static uint64_t read_id(const struct shard_service *service, uint32_t slot)
 {
     return (uint64_t)service->reads[slot].use_count << 32 | slot;
+}
+
+static bool has_run(const struct service_reads *reads)
+{
+    return reads->locked || reads->parked || reads->deferred;
 }
 
 static void set_deferred(struct shard_service *service, struct service_reads *reads, bool deferred)
@@ -87,13 +100,12 @@ static struct base_bytes unanswered(const struct service_reads *reads)
     return base_bytes_of(reads->requests->data + reads->first, reads->end - reads->first);
 }
 
-/* Answers all unanswered reads of a message with one status, and frees the slot. */
 static void refuse_reads(struct shard_service *service, uint32_t slot,
                          enum wire_answer_status status, uint64_t detail, struct shard_turn *turn)
 {
     struct base_bytes rest = unanswered(&service->reads[slot]);
     while (rest.size > 0) {
-        struct wire_request request = service_read_queued(rest);
+        struct wire_request request = wire_request_reread(rest);
         service_answer_status(service, turn, service->reads[slot].route, status, request.number,
                               detail);
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
@@ -139,7 +151,7 @@ static uint32_t fill_slot(struct shard_service *service, const struct service_li
         slot == SERVICE_READ_NONE ? NULL : base_buffer_new(service->pool, size);
     if (requests == NULL) {
         for (size_t i = 0; i < list->count; i++) {
-            struct wire_request request = service_read_queued(list->items[i]);
+            struct wire_request request = wire_request_reread(list->items[i]);
             service_answer_status(service, turn, route, WIRE_BUSY, request.number, 0);
         }
         return SERVICE_READ_NONE;
@@ -300,7 +312,7 @@ static size_t expect_reads(struct shard_service *service, const struct service_r
 {
     struct base_bytes rest = unanswered(reads);
     for (size_t ops = 0; rest.size > 0 && ops < EXPECTED_OPS;) {
-        struct wire_request request = service_read_queued(rest);
+        struct wire_request request = wire_request_reread(rest);
         if (request.op_count <= EXPECTED_OPS)
             shard_machine_expect(service->machine, &request);
         ops += request.op_count;
@@ -309,10 +321,8 @@ static size_t expect_reads(struct shard_service *service, const struct service_r
     return reads->end - rest.size;
 }
 
-/* Answers the reads of a message from the current state. Keeps those that meet a lock, those
- * whose rows are missing and those that the turn has no time for, and goes on with the others. Stops if
- * the turn's answers are full, or if a key has expired but the group's clock is behind:
- * then the rest needs a new consensus read. */
+/* Keeps the reads that must wait, and goes on with the others. Stops if the turn's answers are full, or if a key has
+ * expired but the group's clock is behind. The remaining reads then get a new consensus read. */
 static void answer_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn)
 {
     struct service_reads *reads = &service->reads[slot];
@@ -331,7 +341,7 @@ static void answer_reads(struct shard_service *service, uint32_t slot, struct sh
     while (reads->first < reads->end) {
         if (reads->first >= expected_end && !shard_turn_is_full(turn))
             expected_end = expect_reads(service, reads);
-        struct wire_request request = service_read_queued(unanswered(reads));
+        struct wire_request request = wire_request_reread(unanswered(reads));
         bool defers = shard_turn_is_full(turn) ||
                       (is_walk(&request) && !service_walks_have_room(service, turn->now_ms));
         status = defers ? TORC_BUSY
@@ -423,7 +433,7 @@ static void answer_stale_reads(struct shard_service *service, uint32_t slot,
     unpark(service, reads);
     reads->end = 0;
     while (rest.size > 0) {
-        struct wire_request request = service_read_queued(rest);
+        struct wire_request request = wire_request_reread(rest);
         size_t size = request.encoded.size;
         enum torc_status status =
             still_waits(has_missing_rows, &request)
@@ -444,7 +454,6 @@ static void answer_stale_reads(struct shard_service *service, uint32_t slot,
         free_reads(service, slot);
 }
 
-/* Notes what the reads that stay in the slot wait for. */
 static void note_wait(const struct shard_service *service, struct service_reads *reads,
                       uint64_t now_ms)
 {
@@ -452,7 +461,7 @@ static void note_wait(const struct shard_service *service, struct service_reads 
                      : reads->deferred ? WIRE_CAUSE_QUEUE
                                        : SHARD_WAITS_AS_READ;
     if (reads->locked) {
-        struct wire_request first = service_read_queued(unanswered(reads));
+        struct wire_request first = wire_request_reread(unanswered(reads));
         stage = service_block_cause(service, &first);
     }
     shard_wait_enter(&reads->wait, stage, now_ms);
@@ -494,8 +503,7 @@ static uint64_t resume_at(const struct service_reads *reads, bool acts)
     return store_hold_is_ready(&reads->hold) ? 0 : reads->look_at_ms;
 }
 
-/* A parked read has had its consensus read, so any later state is new enough for it. It runs from its
- * beginning, and so meets the locks, the ownership and the clock of that state. */
+/* A parked read runs from its beginning, and so meets the locks, the ownership and the clock of the present state. */
 void service_reads_resume(struct shard_service *service, bool acts, struct shard_turn *turn)
 {
     for (uint32_t i = 0; i < service->reads_count && service->reads_parked > 0; i++) {
@@ -519,6 +527,7 @@ void service_reads_done(struct shard_service *service, const struct consensus_re
     TORC_ASSERT(slot < service->reads_count);
     if (service->reads[slot].requests == NULL || read_id(service, slot) != read->id)
         return;
+    TORC_ASSERT(!service->reads[slot].again && !has_run(&service->reads[slot]));
     if (read->status != TORC_OK)
         refuse_reads(service, slot, WIRE_NOT_LEADER, shard_service_leader_node(service), turn);
     else if (shard_group_is_stalled(service->group))
@@ -538,8 +547,7 @@ void service_reads_refuse_all(struct shard_service *service, struct shard_turn *
     TORC_ASSERT(service->reads_again == 0);
 }
 
-/* These reads have had their consensus read, and any later state is new enough for them. With another
- * round they would find a hot key locked again, each time. */
+/* After another consensus read, these reads would find a hot key locked again, each time. */
 void service_reads_unlock(struct shard_service *service, struct shard_turn *turn)
 {
     for (uint32_t i = 0; i < service->reads_count; i++) {
@@ -570,4 +578,21 @@ void service_reads_begin_again(struct shard_service *service, struct shard_turn 
         service->reads_again--;
         begin_reads(service, i, turn);
     }
+}
+
+void service_reads_check(const struct shard_service *service)
+{
+    uint32_t again = 0, deferred = 0, parked = 0, locked = 0;
+    for (uint32_t i = 0; i < service->reads_count; i++) {
+        const struct service_reads *reads = &service->reads[i];
+        TORC_ASSERT(!has_run(reads) || (reads->requests != NULL && !reads->again));
+        TORC_ASSERT(reads->requests == NULL ||
+                    (reads->is_stale ? reads->parked : shard_service_leads(service)));
+        again += reads->again;
+        deferred += reads->deferred;
+        parked += reads->parked;
+        locked += reads->locked;
+    }
+    TORC_ASSERT(again == service->reads_again && deferred == service->reads_deferred);
+    TORC_ASSERT(parked == service->reads_parked && locked <= service->waiters.read_slots);
 }

@@ -1,8 +1,9 @@
 /*
- * shard/leader/service_rounds -- keeps the parts of rounds from starving other work (docs/understand/transactions.md#rounds).
+ * Keeps the parts of rounds from starving other work (rules 4 and 5 in docs/understand/transactions.md#rounds).
  *
- * A busy key always has some part, so nothing may wait for a moment without one. A request on a single key waits only
- * for the parts that had the key when the request came. For all other work, the leader refuses new operations of parts.
+ * Some part has locked a hot key at every moment, so a request that waited for a free key would wait for ever. A request
+ * on a single key therefore waits only for the parts that had locked the key when the request came, and *passes* later
+ * parts. While any other work waits for a key, the leader refuses the operations of new parts on that key.
  * Replicas do not know what waits, so the leader writes both decisions into the request that it proposes.
  */
 #include "lib/base/hash.h"

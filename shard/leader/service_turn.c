@@ -1,3 +1,11 @@
+/*
+ * The leader's turn: proposes the waiting writes, and lets upkeep, transactions and moves act. The order of the calls
+ * in shard_service_lead decides which work comes first.
+ *
+ * A new leader may propose clients' writes at once, since replicas judge a write only when they apply it. But upkeep,
+ * transactions and moves decide from the leader's own state. So they act only when that state has all decided entries
+ * of earlier leaders (may_act). Otherwise a leader could, for example, abort a transaction that its log has committed.
+ */
 #include <string.h>
 
 #include "lib/base/assert.h"
@@ -14,17 +22,12 @@ enum {
 
 /* ---- Entries ---- */
 
-struct wire_request service_read_queued(struct base_bytes bytes)
-{
-    return wire_request_reread(bytes);
-}
-
 /* Whether all these requests are steps of moves. If they were timed as clients' writes, moves would
  * give way to themselves. */
 static bool are_moves(struct base_bytes requests)
 {
     while (requests.size > 0) {
-        struct wire_request request = service_read_queued(requests);
+        struct wire_request request = wire_request_reread(requests);
         struct wire_op op;
         size_t cursor = 0, size = request.encoded.size;
         if (!wire_op_next(&request, &cursor, &op) || op.type != WIRE_OP_MOVE)
@@ -34,7 +37,7 @@ static bool are_moves(struct base_bytes requests)
     return true;
 }
 
-/* Returns a buffer for an entry with requests of this size. NULL: the pool is full. */
+/* NULL: the pool is full. */
 static struct base_buffer *entry_new(struct shard_service *service, size_t requests_size)
 {
     struct base_buffer *entry =
@@ -43,13 +46,13 @@ static struct base_buffer *entry_new(struct shard_service *service, size_t reque
     return entry;
 }
 
-/* Proposes one entry with as many waiting writes as fit. TORC_FULL: the pool or the window of
- * consensus is full. */
+/* TORC_FULL: the pool or the window of consensus is full. */
 static enum torc_status propose_entry(struct shard_service *service, struct shard_clocks *clocks,
                                       struct shard_turn *turn)
 {
     uint64_t stamp = service_next_stamp(service, clocks, turn->now_ms);
     struct base_bytes waiting = shard_waiting_bytes(&service->waiting);
+    TORC_ASSERT(waiting.size > 0);
     size_t size = 0, next = wire_request_size(waiting);
     uint32_t count = 0;
     do {
@@ -92,7 +95,7 @@ void service_waiting_refuse(struct shard_service *service, struct shard_waiting 
 {
     uint32_t leader = shard_service_leader_node(service);
     for (struct base_bytes rest; (rest = shard_waiting_bytes(waiting)).size > 0;) {
-        struct wire_request request = service_read_queued(rest);
+        struct wire_request request = wire_request_reread(rest);
         uint64_t route;
         if (shard_pending_take(service->pending, request.client, request.number, &route))
             service_answer_status(service, turn, route, WIRE_NOT_LEADER, request.number, leader);
@@ -106,7 +109,7 @@ static void refuse_all_but_transactions(struct shard_service *service, struct sh
 {
     struct shard_waiting kept = shard_waiting_empty(service->allocator, service->waiting.size_max);
     for (struct base_bytes rest = shard_waiting_bytes(&service->waiting); rest.size > 0;) {
-        struct wire_request request = service_read_queued(rest);
+        struct wire_request request = wire_request_reread(rest);
         if (shard_op_is_txn(request.ops.data[0])) {
             bool added = shard_waiting_add(&kept, request.encoded);
             TORC_ASSERT(added);
@@ -118,8 +121,7 @@ static void refuse_all_but_transactions(struct shard_service *service, struct sh
     service->waiting = kept;
 }
 
-/* Whether the parts of the leader may act. They read the state, so all applied changes must be
- * written. */
+/* A stalled group has applied changes that are not written to the state yet. */
 static bool may_act(const struct shard_service *service, const struct consensus_info *info)
 {
     return info->serving && !info->transferring && !shard_group_is_stalled(service->group) &&
@@ -292,7 +294,6 @@ static void lead_moves(struct shard_service *service, const struct shard_clocks 
     shard_moves_turn(service->moves, &moves_turn, sink);
 }
 
-/* Whether the cluster map wants to remove the group. */
 static bool is_closing(const struct shard_service *service)
 {
     const struct cluster_map_group *group =
@@ -300,9 +301,9 @@ static bool is_closing(const struct shard_service *service)
     return group != NULL && group->closing;
 }
 
-/* All decided entries of earlier leaders are applied and written, so the parts may act. */
 static void begin_to_act(struct shard_service *service, uint64_t now_ms)
 {
+    TORC_ASSERT(service->leadership.stage == SHARD_ADMITS);
     service->leadership.stage = SHARD_ACTS;
     shard_traffic_begin(service->machine, now_ms);
     if (service->recover.hold == 0 || TORC_MUTANT(RECOVER_MOVES_GO_ON))
@@ -447,13 +448,10 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         service->walks.at_ms < wake_at)
         wake_at = service->walks.at_ms + 1;
     wake_at = base_earlier(wake_at, txns_wake_at(service));
-    if (service->waiters.pass_at_ms < wake_at)
-        wake_at = service->waiters.pass_at_ms;
-    if (shard_reservations_wake_at(service->reservations) < wake_at)
-        wake_at = shard_reservations_wake_at(service->reservations);
+    wake_at = base_earlier(wake_at, service->waiters.pass_at_ms);
+    wake_at = base_earlier(wake_at, shard_reservations_wake_at(service->reservations));
     wake_at = base_earlier(wake_at, moves_wake_at(service));
-    if (shard_upkeep_wake_at(&service->upkeep, now_ms) < wake_at)
-        wake_at = shard_upkeep_wake_at(&service->upkeep, now_ms);
+    wake_at = base_earlier(wake_at, shard_upkeep_wake_at(&service->upkeep, now_ms));
     /* Upkeep can propose nothing now, and its timers would be due all the time. */
     if (shard_upkeep_is_waiting(&service->upkeep) || shard_moves_wants_quiet(service->moves) ||
         service->pool_full || service->window_full)

@@ -25,7 +25,7 @@ static void add_reads(const struct service_reads *reads, struct wire_present *pr
 {
     for (size_t at = reads->first; at < reads->end;) {
         struct wire_request request =
-            service_read_queued(base_bytes_of(reads->requests->data + at, reads->end - at));
+            wire_request_reread(base_bytes_of(reads->requests->data + at, reads->end - at));
         if (!wire_present_add(present, request.number, (enum wire_cause)reads->wait.present))
             return;
         at += request.encoded.size;

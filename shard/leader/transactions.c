@@ -1,3 +1,11 @@
+/*
+ * Carries out two-phase commit for one leader (docs/understand/transactions.md#two-phase-commit). The coordinator and
+ * the voter of shard/txn/ decide what happens. This file gives them messages and the outcomes of applied entries, and
+ * turns their actions into further messages and entries. It also refuses the parts that the group cannot take now.
+ *
+ * Both exist exactly while the leadership is in the stage SHARD_ACTS. Before that, the state may lack a decided PREPARE
+ * or commit, so the leader ignores all messages, as if they were lost.
+ */
 #include "shard/leader/transactions.h"
 
 #include <string.h>
@@ -635,8 +643,7 @@ static void prepare_part(struct shard_transactions *txns, const struct txn_voter
     txns_try_to_decide(txns, &action->attempt, sink);
 }
 
-/* If a part was refused because its vnode has moved, returns the new owner from this group's log.
- */
+/* If a part was refused because its vnode has moved, returns the new owner. */
 static struct txn_moved moved_to(const struct shard_transactions *txns, struct base_bytes bytes)
 {
     struct wire_answer answer;
@@ -805,7 +812,8 @@ struct shard_gap *shard_transactions_gap(struct shard_transactions *txns)
 
 void shard_transactions_check(const struct shard_transactions *txns)
 {
-    TORC_ASSERT(acts(txns) == (txns->coordinator != NULL));
+    TORC_ASSERT(acts(txns) == (txns->coordinator != NULL) && acts(txns) == (txns->voter != NULL));
+    TORC_ASSERT(acts(txns) || txns->rounds.question_count + txns->rounds.overdue_count == 0);
     if (!acts(txns))
         return;
     txn_coordinator_check(txns->coordinator);

@@ -22,8 +22,7 @@ struct refusal {
 
 /* ---- Beginning ---- */
 
-/* Splits a request into parts and hands them to the coordinator. Statuses of
- * shard_transactions_begin. */
+/* Statuses of shard_transactions_begin. */
 static enum torc_status coordinate(struct shard_transactions *txns,
                                    const struct wire_request *request, const uint32_t *groups,
                                    uint64_t deadline_ms)
@@ -70,8 +69,7 @@ struct wire_request txns_read_kept(struct base_bytes bytes)
     return request;
 }
 
-/* Returns the vnode that keeps the request's record: that of the first written key
- * (docs/understand/writes.md#retries). */
+/* A request's record belongs to the vnode of its first written key (docs/understand/writes.md#retries). */
 static uint32_t record_vnode(const struct shard_transactions *txns,
                              const struct wire_request *request)
 {
@@ -85,7 +83,6 @@ static uint32_t record_vnode(const struct shard_transactions *txns,
     return 0;
 }
 
-/* Writes an answer without results. */
 struct base_bytes txns_status_answer(uint8_t at[WIRE_ANSWER_HEADER_SIZE],
                                      enum wire_answer_status status, uint64_t number,
                                      uint64_t clock, uint64_t detail)
@@ -184,7 +181,6 @@ void txns_try_to_decide(struct shard_transactions *txns, const struct txn_attemp
 
 /* ---- Transactions that fail ---- */
 
-/* Takes a refusal out of its list, and frees it. */
 static void refusal_end(struct shard_transactions *txns, struct refusal **at)
 {
     struct refusal *refusal = *at;
@@ -245,8 +241,7 @@ static bool split_again(struct shard_transactions *txns, const struct txn_action
     return begun;
 }
 
-/* Ends a transaction that failed and changed nothing: answers the client, unless the refusal must
- * be recorded first or the transaction can start again. */
+/* Answers the client, unless the log must record the refusal first or the transaction can start again. */
 void txns_give_up(struct shard_transactions *txns, const struct txn_action *action,
                   const struct shard_leader_sink *sink)
 {
@@ -271,8 +266,7 @@ void txns_give_up(struct shard_transactions *txns, const struct txn_action *acti
                  age->number, bytes);
 }
 
-/* Proposes refusals that must be recorded. Waits until no attempt of the transaction has locks
- * here, because the entry does nothing before that. */
+/* The entry of a refusal would do nothing while an attempt of its transaction has locks here. */
 void txns_propose_refusals(struct shard_transactions *txns, const struct shard_leader_sink *sink)
 {
     const struct txn_participant *participant = shard_machine_participant(txns->machine);

@@ -1,9 +1,10 @@
 /*
  * Ends the rounds whose routers are late (docs/understand/transactions.md#when-a-process-is-lost).
  *
- * The leader of the ordering group answers the questions of other leaders, and sends the list of an overdue round until
- * all its groups have logged it. All answers come from facts of the applied state that never change again. So a deposed
- * leader gives no wrong one.
+ * A leader that has kept a part for too long asks the leader of the ordering group about the round. If the round has a
+ * place, that leader sends its list to the round's groups, and forgets the round only when all of them have logged the
+ * list (rule 7). Otherwise it logs that the round gets no place, and only then answers ABORT (rule 6). So each answer
+ * comes from the applied state and stays true, and even a deposed leader gives no wrong one.
  */
 #include <string.h>
 
@@ -49,7 +50,6 @@ static size_t group_index(const struct shard_place *place, uint32_t group)
     return i;
 }
 
-/* NULL: the round is not overdue. */
 static struct txns_overdue *overdue_find(const struct txns_rounds *rounds,
                                          const struct txn_attempt *attempt)
 {

@@ -5,11 +5,10 @@
 #include "lib/base/key.h"
 #include "shard/leader/transactions_int.h"
 
-bool txns_keeps_two_phases(const void *context, const struct txn_hold *hold)
+bool txns_keeps_two_phases(const void *, const struct txn_hold *hold)
 {
     const struct txn_lock *cursor = NULL;
     struct txn_lock_want lock;
-    (void)context;
     return hold != NULL && txn_hold_next(hold, &cursor, &lock) &&
            base_key_read(lock.key).kind != BASE_KEY_NAMED;
 }

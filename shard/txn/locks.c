@@ -8,7 +8,9 @@
 #include "lib/base/key.h"
 #include "lib/base/mutant.h"
 
-/* Each lock is in two lists: that of its hold, and that of its key. All patterns share one list. */
+/* Each lock is in two lists: that of its hold, and that of its key. All patterns share one list. A hold has at most one
+ * lock on a key. If the part of a round has locked a key, all locks in that key's list belong to parts with the same
+ * ordering group, since only that group's list says which of them runs first. */
 struct txn_lock {
     struct txn_hold *hold;
     struct txn_lock *next_of_hold, *next_of_key;
@@ -101,7 +103,6 @@ static const struct txn_lock *next_on(const struct txn_locks *locks, struct base
     return at != NULL || TORC_MUTANT(PATTERN_LETS_WRITE) ? at : pattern_find(locks->patterns, key);
 }
 
-/* The new lock becomes the first one of its list. */
 static void table_add(struct txn_locks *locks, struct txn_lock *lock)
 {
     locks->count++;
@@ -350,6 +351,7 @@ static void check_lock(const struct txn_locks *locks, const struct txn_lock *loc
     TORC_ASSERT(own_lock(locks, lock->hold, base_bytes_of(lock->key, lock->key_size)) == lock);
     for (const struct txn_lock *at = lock->next_of_key; at != NULL; at = at->next_of_key) {
         TORC_ASSERT(at->hold != lock->hold);
+        TORC_ASSERT(at->hold->orderer == lock->hold->orderer || TORC_MUTANT(ROUND_SHARES_ANY_LOCK));
     }
 }
 

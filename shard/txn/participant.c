@@ -19,7 +19,8 @@ struct source {
     size_t first, count, capacity;
 };
 
-/* Invariants: `prepared` and `sources` are sorted. No attempt is both prepared and ended. */
+/* Invariants: `prepared` and `sources` are sorted. No attempt is both prepared and ended. Unless a prepared attempt is
+ * a round, no other transaction has an exclusive lock on any of its keys. */
 struct txn_participant {
     const struct base_allocator *allocator;
     struct txn_locks *locks;
@@ -69,7 +70,6 @@ const struct txn_locks *txn_participant_locks(const struct txn_participant *part
 
 /* ---- Searching ---- */
 
-/* Index of the first prepared attempt that is not before `attempt`. */
 static size_t prepared_place(const struct txn_participant *participant,
                              const struct txn_attempt *attempt)
 {
@@ -352,6 +352,13 @@ void txn_participant_check(const struct txn_participant *participant)
         TORC_ASSERT(i == 0 || txn_attempt_compare(&participant->prepared[i - 1]->attempt,
                                                   &prepared->attempt) < 0);
         locks += prepared->hold.count;
+        struct txn_lock_want lock;
+        for (const struct txn_lock *at = NULL;
+             prepared->hold.orderer == 0 && txn_hold_next(&prepared->hold, &at, &lock);) {
+            const struct txn_hold *writer = txn_locks_blocker(
+                participant->locks, &(struct txn_lock_want){lock.key, TXN_LOCK_SHARED});
+            TORC_ASSERT(writer == (lock.mode == TXN_LOCK_EXCLUSIVE ? &prepared->hold : NULL));
+        }
     }
     TORC_ASSERT(locks == txn_locks_count(participant->locks));
     for (size_t i = 0; i < participant->source_count; i++) {

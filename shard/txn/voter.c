@@ -13,26 +13,25 @@ enum item_state {
     ITEM_OVER, /* Not prepared here. Only messages about it remain to be sent. */
 };
 
-/* An attempt that needs attention. */
 struct item {
     struct txn_attempt attempt;
     enum item_state state;
     struct txn_hold claim; /* The age of the attempt, and the locks that it waits for. */
     uint8_t *request, *answer;
     size_t request_size, answer_size;
-    uint64_t ask_at_ms; /* In PREPARED: when to ask the coordinator. */
-    uint32_t
-        patience_ms; /* For a round: the time before the first question, if that is longer than usual. */
-    uint64_t since_ms;  /* Its first turn. Only for shard/txn/view.h. */
-    enum txn_vote vote; /* The vote to send. 0: none. */
-    bool acknowledge;   /* An acknowledgement must be sent. */
+    uint64_t ask_at_ms;   /* In PREPARED: when to ask the coordinator. */
+    uint32_t patience_ms; /* For a round: the least time before the first question. */
+    uint64_t since_ms;    /* Its first turn. Only for shard/txn/view.h. */
+    enum txn_vote vote;   /* The vote to send. 0: none. */
+    bool acknowledge;     /* An acknowledgement must be sent. */
     /* How the attempt ended, if that is known. The END entry may have been proposed already. */
     enum txn_state end;
     bool end_proposed;
     struct item *removed_next;
 };
 
-/* Invariants: `items` is in the order of attempts. Waiting and proposed attempts have claims. */
+/* Invariants: `items` is in the order of attempts. Only waiting and proposed attempts have claims. A vote is YES only
+ * while the attempt is prepared in the replicated state. */
 struct txn_voter {
     const struct base_allocator *allocator;
     const struct txn_participant *participant;
@@ -107,8 +106,6 @@ static void removed_free(struct txn_voter *voter)
     }
 }
 
-/* Removes the item from the list. Its memory stays until the next turn, because actions may point
- * to it. */
 static void item_remove(struct txn_voter *voter, struct item *item)
 {
     size_t at = item_place(voter, &item->attempt);
@@ -192,7 +189,6 @@ static void wait_begin(struct txn_voter *voter, const struct txn_prepare *prepar
     item->request = copy_bytes(voter, prepare->request);
     item->request_size = size;
     voter->bytes += size;
-    /* Only claims these locks. txn_participant_prepare takes them. */
     txn_locks_take(voter->claims, &item->claim, prepare->wants, prepare->want_count);
 }
 
@@ -207,8 +203,7 @@ void txn_voter_prepare(struct txn_voter *voter, const struct txn_prepare *prepar
         if (item == NULL)
             wait_begin(voter, prepare);
         break;
-    /* The attempt is over. Either no coordinator waits for this vote, or it starts another
-     * attempt. */
+    /* The attempt is over. Either no coordinator waits for this vote, or it starts another attempt. */
     default:
         item_of(voter, &prepare->attempt)->vote = TXN_VOTE_AGAIN;
     }
@@ -404,8 +399,7 @@ static bool is_ending(const void *voter, const struct txn_hold *hold)
     return txn_voter_is_ending(voter, &prepared->attempt);
 }
 
-/* Decides whether a waiting attempt can get its locks. It must also wait for older attempts that
- * wait for the same keys. */
+/* An attempt whose keys are free must still wait for older attempts that want the same keys. */
 static enum txn_lock_verdict lock_verdict(struct txn_voter *voter, const struct item *item)
 {
     const struct txn_lock *cursor = NULL;
@@ -440,8 +434,7 @@ static void waiting_turn(struct txn_voter *voter, struct item *item)
     }
 }
 
-/* Handles the waiting attempts, oldest first. There are few, and they are mostly sorted already, so
- * insertion sort is fast. */
+/* The oldest attempt comes first. Few attempts wait, and they are mostly sorted already, so insertion sort is fast. */
 static void waiting_turns(struct txn_voter *voter)
 {
     size_t count = 0;
@@ -591,6 +584,8 @@ void txn_voter_check(const struct txn_voter *voter)
                     txn_attempt_compare(&voter->items[i - 1]->attempt, &item->attempt) < 0);
         TORC_ASSERT(prepared == (item->state == ITEM_PREPARED) || item->state == ITEM_PROPOSED);
         TORC_ASSERT(!item->end_proposed || item->end != 0);
+        TORC_ASSERT(item->vote != TXN_VOTE_YES || prepared);
+        TORC_ASSERT(item->claim.count == 0 || item->state <= ITEM_PROPOSED);
         claims += item->claim.count;
         bytes += item->request_size;
     }

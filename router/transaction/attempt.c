@@ -40,20 +40,18 @@ void router_attempt_free(struct router_batch *batch)
     base_free(router->allocator, batch, sizeof(*batch));
 }
 
-void router_attempt_done(struct router *router, struct router_call *call, uint32_t part,
+void router_attempt_done(struct router *, struct router_call *call, uint32_t part,
                          const struct router_outcome *outcome)
 {
-    (void)router;
     struct router_throttled *own = &call->connection->throttled;
     own->answered_count = own->answered_group == outcome->group ? own->answered_count + 1 : 1;
     own->answered_group = outcome->group;
     router_phase_take(((struct router_transaction *)call->work)->batch, part, outcome);
 }
 
-void router_attempt_waited(struct router *router, struct router_call *call, uint64_t began_us,
+void router_attempt_waited(struct router *, struct router_call *call, uint64_t began_us,
                            const struct wire_waits *waits)
 {
-    (void)router;
     router_batch_add_waits(((struct router_transaction *)call->work)->batch, began_us, waits);
 }
 
@@ -90,6 +88,7 @@ static void end(struct router_batch *batch, const struct router_outcome *failure
     struct router_transaction *next = batch->first;
     /* A client must not get an error for a transaction that has taken effect. */
     TORC_ASSERT(failure == NULL || !router_staging_is_committed(batch));
+    TORC_ASSERT(batch->pending == 0);
     if (failure != NULL && failure->type == ROUTER_UNKNOWN)
         router_messages_lose(batch);
     router_attempt_free(batch);
@@ -208,7 +207,6 @@ static void repeat_or_end(struct router_batch *batch)
 {
     enum router_retry reason = router_retry_reason(batch);
     const struct router_outcome failure = failure_of(batch);
-    /* Transactions share an error only if their outcome is unknown. */
     TORC_ASSERT(reason != ROUTER_RETRY_NONE || batch->count == 1 || failure.type == ROUTER_UNKNOWN);
     if (reason == ROUTER_RETRY_NONE && batch->count == 1 && batch->first->is_pipelined &&
         failure.type != 0)
@@ -329,7 +327,6 @@ static bool computes_past_deadline(const struct router_batch *batch)
            current->statements.list[batch->statement].command->script == ROUTER_NO_SCRIPT;
 }
 
-/* Does the work of a batch that has no setback, until it waits, yields or breaks up. */
 static void go_on(struct router_batch *batch)
 {
     batch->pending = 1; /* An outcome may come at once, and must not make the batch ready yet. */

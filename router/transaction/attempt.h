@@ -2,6 +2,9 @@
  * router/transaction/attempt -- one attempt of a batch: begins it, keeps its deadline, and ends its transactions
  * or has them run again (retry.h). Outcomes only make a batch ready. It goes on at the end of the turn, so no
  * transaction begins or ends inside the courier.
+ *
+ * An attempt ends only when none of its requests is under way. Its transactions share an error only if their outcome
+ * is unknown. Otherwise those with time left run again in smaller batches, until the one that fails is alone.
  */
 #ifndef TORC_ROUTER_TRANSACTION_ATTEMPT_H
 #define TORC_ROUTER_TRANSACTION_ATTEMPT_H

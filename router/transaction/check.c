@@ -89,8 +89,7 @@ static void phase_check(const struct router_batch *batch)
     case ROUTER_PHASE_COUNT:
         break;
     case ROUTER_PHASE_ASKING:
-        TORC_ASSERT((batch->publishing.tickets[0] != 0) != batch->publishing.probes &&
-                    !batch->publishing.has_published);
+        TORC_ASSERT((batch->publishing.tickets[0] != 0) != batch->publishing.probes);
         break;
     case ROUTER_PHASE_DIRECT:
     case ROUTER_PHASE_ROUND:
@@ -146,6 +145,9 @@ static void batch_check(const struct router_batch *batch, struct census *census)
     TORC_ASSERT(batch != all->outside_pool || batch->pooled_size == 0);
     /* A client must not get an error for a transaction that has taken effect. */
     TORC_ASSERT(is_sound || !router_staging_is_committed(batch));
+    /* A subscriber must not get a message of a transaction that runs again. */
+    TORC_ASSERT(!batch->publishing.has_published ||
+                (is_sound && router_batch_is_in_last_phase(batch)));
     census->idle_count += batch->pending == 0;
     census->run_count += batch->eval.run != NULL;
     census->staging_count += batch->staging != NULL;
@@ -170,6 +172,7 @@ static size_t transaction_check(const struct router *router,
     TORC_ASSERT(!transaction->is_withdrawn || batch == NULL);
     TORC_ASSERT(!is_parked || batch == NULL);
     TORC_ASSERT(transaction->handover == NULL || (batch == NULL && transaction->guests == NULL));
+    TORC_ASSERT(transaction->guests == NULL || (transaction->traits & ROUTER_COMPUTES) != 0);
     TORC_ASSERT(batch != NULL || transaction->call->pending == 1);
     census->unparked_count += !is_parked;
     census->waiting_count += !is_parked && batch == NULL;
@@ -203,6 +206,9 @@ static void connection_check(const struct router *router,
                     transaction->batch == before->batch || TORC_MUTANT(CONNECTION_UNCLAIMED));
         TORC_ASSERT(before == NULL || transaction->handover == NULL ||
                     transaction->handover == before->handover || TORC_MUTANT(CONNECTION_UNCLAIMED));
+        TORC_ASSERT(before == NULL || !before->is_cut || transaction->batch == NULL ||
+                    !transaction->batch->is_round || transaction->is_cut ||
+                    TORC_MUTANT(ROUND_CUTS_ONE) || TORC_MUTANT(CONNECTION_UNCLAIMED));
         size += transaction_check(router, transaction, census);
         before = transaction;
     }
@@ -260,6 +266,7 @@ void router_transactions_check(const struct router *router)
     TORC_ASSERT((all->outside_pool != NULL) == census.has_outside_pool);
     TORC_ASSERT((all->largest_slices != NULL) == census.has_largest_slices);
     TORC_ASSERT(all->ops.size == 0);
+    router_rounds_check(router);
     router_stagings_check(router, census.staging_count);
     router_waiters_check(router, census.waiter_count);
     router_catalog_check(router);

@@ -13,8 +13,7 @@
 struct router_pipeline_plan {
     size_t count;
     bool fits_round; /* A round admits each of them. */
-    bool
-        only_reads; /* They read small values, and no other command of the connection follows them. */
+    bool only_reads; /* They read small values, and are the connection's last commands. */
 };
 
 /* `first` is a pipelined command that is about to begin a batch. Looks at it, and at the pipelined commands that will follow

@@ -1,3 +1,10 @@
+/*
+ * form_batches makes one *pass* over all transactions, and builds the table of claims anew. It first blocks the keys
+ * and connections of the running batches. It then calls `join` for each waiting transaction, the oldest first.
+ *
+ * Only the first transactions of a connection run, and all of those in one batch or one handover. So a transaction that
+ * goes on waiting must block its connection for the rest of the pass. check.c asserts that order.
+ */
 #include "router/transaction/scheduler.h"
 
 #include "lib/base/assert.h"
@@ -41,12 +48,10 @@ enum {
     LARGER_ROUND_TIMES = 3,
     SHARED_READS_MAX = 128, /* Commands. More save little, and one changed key repeats them all. */
     GATHERED_SIZE_MAX = 16 << 10, /* Bytes of a connection's commands. */
-    HALVED_FROM_COUNT =
-        256, /* From this size on, a round leaves half of the commands to the next one. */
+    HALVED_FROM_COUNT = 256,      /* A larger round leaves half of the commands to the next one. */
     YIELDED_PER_TURN = 2, /* However many scripts never end, a turn runs only so many slices. */
 };
 
-/* A place in the table of claims, which each pass builds anew. */
 struct router_claimed {
     bool blocked;                /* By a batch that runs, or by a transaction that waits. */
     struct router_batch *batch;  /* It is forming. */
@@ -65,15 +70,13 @@ struct sharing {
     bool is_limited;     /* Only for rounds: a window has closed a running one. */
 };
 
-/* One pass over all transactions. */
 struct pass {
     struct router *router;
     struct router_transactions *all;
     size_t count, waiting_count, crowd_count;
     bool may_form_round;
-    struct router_batch *reads; /* The forming batch of pipelines that only read. */
-    struct sharing rounds,
-        commits; /* The latter go by two-phase commit, since they cannot be rounds. */
+    struct router_batch *reads;     /* The forming batch of pipelines that only read. */
+    struct sharing rounds, commits; /* The latter cannot be rounds, and take two-phase commit. */
 };
 
 struct places {
@@ -351,7 +354,6 @@ static bool claims_keys(const struct router *router, const struct router_transac
 
 /* ---- Batches ---- */
 
-/* Moves the transactions of `from` behind those of `to`. */
 static void merge(struct router_batch *to, struct router_batch *from)
 {
     TORC_ASSERT(to->phase == ROUTER_PHASE_FORMING && from->phase == ROUTER_PHASE_FORMING);

@@ -34,9 +34,8 @@ static enum collection_command_id pop_of(const struct router_statement *statemen
     }
 }
 
-static struct collection *absent_open(void *context, struct base_bytes name)
+static struct collection *absent_open(void *context, struct base_bytes)
 {
-    (void)name;
     return context;
 }
 

@@ -54,17 +54,15 @@ struct interest {
 };
 
 struct router_waiter {
-    struct router_timer
-        timer; /* First, so that it leads to the rest. Set only while it is parked. */
+    struct router_timer timer; /* First, so that it leads to the rest. Set only while parked. */
     struct router_transaction *transaction;
     struct collection_wait wait;
     bool is_parked;
     bool is_pop; /* It has its interests from the start, and chooses its tries. */
     enum try try;
-    size_t source; /* TRY_ON_SHARD: the interest whose key it pops from. */
-    bool
-        goes_on; /* The last try has not ended the command, but has not found all keys empty either. */
-    bool needs_router;       /* The shard has met a case that it leaves to the router. */
+    size_t source;     /* TRY_ON_SHARD: the interest whose key it pops from. */
+    bool goes_on;      /* The last try has neither ended the command nor found all keys empty. */
+    bool needs_router; /* The shard has met a case that it leaves to the router. */
     uint64_t pause_until_us; /* Not 0: it is parked because it gives way. */
     /* The last try got no answer, and so may all tries while one of its shards is down. Younger waiters
      * for its other keys must not starve. So it tries alone, and does not count in a wave. */
@@ -91,8 +89,7 @@ struct awaited {
     /* The leader holds that a client of this router has waited since then. BASE_NEVER: no other router will give way. */
     uint64_t told_us;
     uint64_t listen_at_us;
-    uint64_t
-        unanswered_since_us; /* No LISTEN from then on has got an answer. 0: the last one has. */
+    uint64_t unanswered_since_us; /* No LISTEN since then has an answer. 0: the last one has. */
     struct awaited *previous, *next;
 };
 
@@ -161,7 +158,6 @@ static bool is_hindered(const struct router *router, const struct router_waiter 
     return waiter->has_failed;
 }
 
-/* Whether the waiter can expect an answer to a try. */
 static bool may_be_served(const struct router *router, const struct router_waiter *waiter)
 {
     return !is_hindered(router, waiter) &&
@@ -348,7 +344,6 @@ static void key_offer(const struct router *router, struct awaited *key, enum bas
         key->told_us = BASE_NEVER;
 }
 
-/* Takes the result of a LISTEN. */
 static void key_hear(struct router *router, struct awaited *key, const struct wire_result *result)
 {
     bool exists = result->kind == WIRE_RESULT_STAT;
@@ -359,14 +354,13 @@ static void key_hear(struct router *router, struct awaited *key, const struct wi
     key_wake(router, key, exists ? result->version : 0);
 }
 
-static void listen_done(struct router *router, struct router_call *call, uint32_t part,
+static void listen_done(struct router *router, struct router_call *call, uint32_t,
                         const struct router_outcome *outcome)
 {
     struct router_waiters *all = waiters_of(router);
     struct awaited *key = call->work;
     struct wire_result result;
     bool was_woken = !key->is_heard;
-    (void)part;
     all->listen_count--;
     if (key->first == NULL && key->told_us == BASE_NEVER) {
         key_free(all, key);

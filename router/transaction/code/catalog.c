@@ -228,7 +228,7 @@ static void check_take(struct router *router, uint64_t generation,
         catalog->libraries_until_us = catalog->generation_until_us;
 }
 
-static void check_done(struct router *router, struct router_call *call, uint32_t part,
+static void check_done(struct router *router, struct router_call *, uint32_t,
                        const struct router_outcome *outcome)
 {
     static const struct router_outcome too_large = {
@@ -239,8 +239,6 @@ static void check_done(struct router *router, struct router_call *call, uint32_t
     struct router_catalog *catalog = catalog_of(router);
     struct wire_result generation, functions;
     size_t cursor = 0;
-    (void)call;
-    (void)part;
     if (result_next(outcome, &cursor, &generation) && result_next(outcome, &cursor, &functions)) {
         check_take(router, router_code_generation(generation.bytes), &functions);
         catalog->unanswered_us = BASE_NEVER;

@@ -12,8 +12,7 @@ struct router_commit {
     struct base_builder *ops;
     size_t op_count;
     uint8_t adding_flags; /* For operations that add data. */
-    bool
-        expires_later; /* The event `expired` is on, so no key may expire on its way to the shard. */
+    bool expires_later;   /* The event `expired` is on, so no key may expire before it is stored. */
     size_t pages_size_max; /* Bytes of pages in one operation. */
     size_t patched_size;   /* The sum of the sizes of the strings whose ranges it writes. */
     struct router_pages_cursor cursor; /* Not all zero: a collection is written only so far. */

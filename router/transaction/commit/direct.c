@@ -9,7 +9,6 @@
  * store thousands of times its size, so the shard refuses it, and the router divides it. Lower offsets do no harm. */
 enum { SMALL_OFFSET_MAX = 16 << 10 };
 
-/* Returns the number of operations. */
 static size_t statement_append(struct router_batch *batch, const struct router_statement *statement,
                                bool is_shared, bool expects_small_values, struct base_builder *ops)
 {

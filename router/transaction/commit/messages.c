@@ -22,6 +22,7 @@ static bool is_below_level(const struct router *router)
 
 static void wait_begin(struct router_batch *batch, uint64_t until_us)
 {
+    TORC_ASSERT(!batch->publishing.waits);
     batch->pending++;
     batch->publishing.until_us = until_us;
     batch->publishing.waits = true;
@@ -157,6 +158,7 @@ void router_messages_end(struct router_batch *batch)
 static void publish(struct router_batch *batch, bool is_lost)
 {
     struct router_publishing *own = &batch->publishing;
+    TORC_ASSERT(!own->has_published);
     own->has_published = true;
     for (size_t i = 0; i < ROUTER_TICKETS_MAX; i++)
         is_lost |= wire_publisher_has_lost(publisher_of(batch->router), own->tickets[i]);

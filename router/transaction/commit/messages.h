@@ -4,7 +4,7 @@
  *
  * A batch with messages holds a ticket on all its keys from before its commit until the sequencer has the messages. So of
  * two such commits on a common key, the first has published before the second can begin. The replies wait until the
- * messages have their place.
+ * messages have their place. A batch publishes at most once, and never runs again after that.
  */
 #ifndef TORC_ROUTER_TRANSACTION_COMMIT_MESSAGES_H
 #define TORC_ROUTER_TRANSACTION_COMMIT_MESSAGES_H

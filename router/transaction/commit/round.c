@@ -1,11 +1,15 @@
 /*
+ * The router's three steps of a round. Each shard stores its *part*, and may refuse operations. The router then *cuts*
+ * the refused transactions out of the round, and asks the ordering shard for a place. That shard answers with its list
+ * of rounds, which the router sends to the other shards. They then run their parts.
+ *
  *   PREPARING ── all parts have answered, or the others are late ──▶ DECIDING ── a place ──▶ COMMITTING
  *        │                                                              │  │
  *        └── every command is cut ──▶ COMMITTING ◀── certainly no place ┘  └── in doubt ──▶ IN_DOUBT
  *
- * Invariants: a transaction is cut only while the round certainly has no place, and with it all later ones of its
- * connection. A part is dropped only if all its operations are cut. Outcomes are only noted when they come, and
- * router_rounds_turn acts on them.
+ * A cut transaction runs again, so the router cuts only while the round certainly has no place. It also cuts all later
+ * transactions of the same connection. A part runs only with the list, and the router drops a part only if all its
+ * operations are cut. The callbacks only note outcomes, and router_rounds_turn acts on them.
  */
 #include "router/transaction/commit/round.h"
 
@@ -29,8 +33,7 @@ enum {
     REFUSED_SHARE = 4,
     REFUSED_PAUSE_US = 20000,
     USED_SHARE_PART = 3, /* See router_rounds_are_possible. */
-    CUT_COUNT_MIN =
-        16, /* Each cut halves the commands that a pipeline sends in vain, down to so many. */
+    CUT_COUNT_MIN = 16,  /* Each cut halves a pipeline's share of a round, down to this count. */
 };
 
 enum round_state { PREPARING, DECIDING, COMMITTING, IN_DOUBT };
@@ -76,8 +79,7 @@ struct router_round {
     uint64_t began_us, deadline_us;
     uint64_t deadline; /* The same by the clock of the ordering group. */
     uint64_t patience_us;
-    uint64_t
-        late_at_us; /* When the present step becomes late. The prepare counts from its first outcome. */
+    uint64_t late_at_us; /* For the present step. The prepare counts from its first outcome. */
     struct base_builder parts, positions; /* Arrays of those structs. */
     struct base_builder list;             /* Empty until the round has its place. */
     struct router_outcome decision;       /* Type 0: none has come. */
@@ -86,9 +88,8 @@ struct router_round {
 struct router_rounds {
     struct router_round *first;
     uint64_t number_last;
-    uint64_t slowest_us; /* From the beginning of a recent round to its decision. */
-    uint64_t
-        may_leave_us; /* From then on another refused transaction may take a two-phase commit. */
+    uint64_t slowest_us;   /* From the beginning of a recent round to its decision. */
+    uint64_t may_leave_us; /* When the next refused transaction may take a two-phase commit. */
     uint32_t finished_orderer;
     struct base_builder finished; /* The numbers of the rounds that this group may forget. */
     struct base_builder value;    /* For the request or the results that are being put together. */
@@ -276,11 +277,8 @@ static void prepare_done(struct router *router, struct router_call *call, uint32
 }
 
 /* A prepare that is still in the router would only take locks for nothing. */
-static bool prepare_is_unwanted(const struct router *router, const struct router_call *call,
-                                bool may_have_run)
+static bool prepare_is_unwanted(const struct router *, const struct router_call *call, bool)
 {
-    (void)router;
-    (void)may_have_run;
     return ((const struct router_round *)call->work)->state != PREPARING;
 }
 
@@ -317,10 +315,9 @@ static void commit_done(struct router_round *round, struct part *part,
 
 #define DECISION UINT32_MAX /* In the place of a part's index. */
 
-static void step_done(struct router *router, struct router_call *call, uint32_t index,
+static void step_done(struct router *, struct router_call *call, uint32_t index,
                       const struct router_outcome *outcome)
 {
-    (void)router;
     struct router_round *round = call->work;
     round->has_news = true;
     if (index != DECISION) {
@@ -337,13 +334,12 @@ static void step_done(struct router *router, struct router_call *call, uint32_t 
         round->decision.type = ROUTER_UNKNOWN;
 }
 
-static void round_waited(struct router *router, struct router_call *call, uint64_t began_us,
+static void round_waited(struct router *, struct router_call *call, uint64_t began_us,
                          const struct wire_waits *waits)
 {
     struct router_batch *batch = ((struct router_round *)call->work)->batch;
     if (batch != NULL)
         router_batch_add_waits(batch, began_us, waits);
-    (void)router;
 }
 
 /* ---- Requests ---- */
@@ -575,6 +571,7 @@ static void transactions_cut(struct router_round *round, bool refuses_all,
                              struct base_builder *cuts)
 {
     struct base_hash_table stopped = base_hash_table_empty(round->router->allocator);
+    TORC_ASSERT(round->state == PREPARING || (round->state == COMMITTING && round->list.size == 0));
     for (size_t i = 0; i < part_count(round); i++)
         part_at(round, i)->running_count = 0;
     for (struct router_transaction *at = round->batch->first; at != NULL; at = at->next_in_batch) {
@@ -765,4 +762,19 @@ uint64_t router_rounds_wake_at_us(const struct router *router)
         at_us = base_earlier(at_us, round->has_news || is_over(round) ? router->now_us
                                                                       : round->late_at_us);
     return at_us;
+}
+
+void router_rounds_check(const struct router *router)
+{
+    for (const struct router_round *at = rounds_of(router)->first; at != NULL; at = at->next) {
+        TORC_ASSERT(at->batch != NULL ? at->batch->round == at : at->state >= COMMITTING);
+        TORC_ASSERT(at->prepares.pending == count_in_state(at, PART_PREPARING));
+        for (size_t i = 0; i < part_count(at); i++) {
+            const struct part *part = part_at(at, i);
+            if (part->state == PART_PREPARING || part->state == PART_OVER)
+                TORC_ASSERT(part->running_count == 0);
+            else if (part->state != PART_PREPARED)
+                TORC_ASSERT(at->state == COMMITTING && at->list.size > 0);
+        }
+    }
 }

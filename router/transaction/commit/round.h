@@ -32,6 +32,7 @@ void router_round_take_over(struct router_batch *batch);
 /* Takes the steps that are due, and makes the batches ready from which transactions can leave. */
 void router_rounds_turn(struct router *router);
 uint64_t router_rounds_wake_at_us(const struct router *router);
+void router_rounds_check(const struct router *router);
 
 /* Sends the prepares of a batch in the phase ROUND. */
 void router_round_begin(struct router_batch *batch);

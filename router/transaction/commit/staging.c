@@ -21,14 +21,12 @@ enum {
     PAUSE_MIN_US = 10000, /* It doubles with each new beginning. */
     PAUSE_MAX_US = 640000,
     FINISH_PAUSE_US = 10000,
-    BRIEF_PARTS_MAX =
-        2, /* A shard finishes so many parts before a client could notice their locks. */
+    BRIEF_PARTS_MAX = 2, /* A shard finishes so many parts before a client notices their locks. */
     LOCK_ALL_FROM_CONFLICTS = 3,
     READ_WAIT_SHARE = 4, /* A run keeps its locks while it waits for a quarter of a timeout. */
 };
 
-#define NO_STAGE                                                                                   \
-    UINT32_MAX /* The `part` of a request that is no part. Others have the index of their stage. */
+#define NO_STAGE UINT32_MAX /* In the place of a stage's index, for a request that is no part. */
 
 struct rows {
     struct router_row *first, *last;
@@ -206,7 +204,6 @@ static struct stage *stage_of(struct router_staging *staging, struct base_bytes 
     return stage;
 }
 
-/* Returns true if all rows are sorted. */
 static bool rows_sort(struct router_staging *staging)
 {
     const struct router_workspace *space = &staging->batch->space;
@@ -542,8 +539,7 @@ uint64_t router_stagings_turn(struct router *router)
             stages_tell(at, WIRE_OP_STAGE_RENEW);
         }
         at_us = base_earlier(at_us, base_earlier(at->renew_at_us, at->resume_at_us));
-        if (at->resume_at_us <=
-            router->now_us) { /* The next turn comes at once, and goes on with it. */
+        if (at->resume_at_us <= router->now_us) { /* The next turn comes at once, and goes on. */
             at->resume_at_us = BASE_NEVER;
             router_batch_settle(at->batch, NULL);
         }

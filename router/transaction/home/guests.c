@@ -11,8 +11,7 @@ enum {
     /* The origins have admitted the guests. These limits only bound the memory of a home that falls behind. */
     GUESTS_MAX = 16384,
     GUESTS_SIZE_MAX = 32 << 20,
-    ROW_SIZE_MAX =
-        ROUTER_REMOTE_SIZE_MAX / 2, /* So the replies of a handover also fit its answer. */
+    ROW_SIZE_MAX = ROUTER_REMOTE_SIZE_MAX / 2, /* So the replies also fit a handover's answer. */
 };
 
 BASE_COUNTER(router_stats, guests, "transactions_taken_over", TOTAL, "transactions",
@@ -224,7 +223,8 @@ void router_guest_end(struct router *router, struct router_transaction *guest,
         struct base_bytes rest = base_bytes_of(guests->replies.data + guests->done_size,
                                                guests->replies.size - guests->done_size);
         bool has_reply = router_remote_word_next(&rest, &(struct base_bytes){0});
-        TORC_ASSERT(has_reply);
+        /* The origin matches replies to transactions by their order. */
+        TORC_ASSERT(has_reply && is_first_guest(guest));
         guests->done_size = guests->replies.size - rest.size;
         guests->flags |= router_transaction_hands_out(guest) ? ROUTER_REPLIES_HAND_OUT : 0;
         router_transaction_count_run(router, guest);

@@ -2,12 +2,9 @@
  * router/transaction/home/homes -- which router is the *home* of a hot key, and runs its transactions
  * (docs/understand/hot-keys.md).
  *
- * A router whose transaction has had repeated conflicts announces itself to all routers as the home of the keys that
- * the transaction writes. It repeats that while its batches join the transactions of several routers. An announcement
- * has a random rank, and the lowest rank wins, both for a key and among the keys of a transaction. So transactions
- * that are linked by common keys end at one router.
- *
- * Routers may disagree. That only brings conflicts back, since each commit checks what it has read.
+ * A router whose transaction has had repeated conflicts announces itself as the home of the keys that the transaction
+ * writes. An announcement has a random rank, and the lowest rank wins. Routers may disagree on a home. That only brings
+ * conflicts back, since each commit checks what it has read.
  */
 #ifndef TORC_ROUTER_TRANSACTION_HOME_HOMES_H
 #define TORC_ROUTER_TRANSACTION_HOME_HOMES_H

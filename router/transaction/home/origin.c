@@ -215,7 +215,7 @@ static struct base_bytes replies_find(struct base_bytes value, uint64_t wanted)
     return base_bytes_of(NULL, 0);
 }
 
-static void recall_done(struct router *router, struct router_call *call, uint32_t part,
+static void recall_done(struct router *router, struct router_call *call, uint32_t,
                         const struct router_outcome *outcome)
 {
     const struct router_outcome unknown = {
@@ -226,7 +226,6 @@ static void recall_done(struct router *router, struct router_call *call, uint32_
     struct wire_result old;
     bool has_value = has_result(outcome, WIRE_RESULT_BYTES, &old);
     bool may_repeat = outcome->type == ROUTER_NOTHING_DONE || outcome->type == ROUTER_UNKNOWN;
-    (void)part;
     row->recall_at_us = router->now_us + ROUTER_HANDOVER_US;
     for (const struct router_link *at = row->handovers.first, *next; at != NULL; at = next) {
         struct router_handover *handover = at->item;
@@ -279,11 +278,10 @@ static void recall(struct router *router, struct reply_row *row)
 
 /* ---- Handing over ---- */
 
-static void creation_done(struct router *router, struct router_call *call, uint32_t part,
+static void creation_done(struct router *router, struct router_call *call, uint32_t,
                           const struct router_outcome *outcome)
 {
     struct reply_row *row = call->work;
-    (void)part;
     row->is_open = has_result(outcome, WIRE_RESULT_OK, &(struct wire_result){0});
     if (!row->is_open)
         row_close(router, row);
@@ -359,6 +357,7 @@ static struct router_handover *handover_for(struct router *router, struct reply_
 static void handover_add(struct router *router, struct router_handover *handover,
                          struct router_transaction *transaction)
 {
+    TORC_ASSERT(handover->row->is_open && handover->words.size > 0);
     router_handover_append(router, &handover->words, transaction);
     *(handover->first != NULL ? &handover->last->next_in_batch : &handover->first) = transaction;
     handover->last = transaction;

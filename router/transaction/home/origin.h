@@ -7,7 +7,7 @@
  * deletes the row, and gets the row's last value. A transaction with a reply in that value has taken effect. Any other
  * one has not and never will, so the router runs it itself.
  *
- * A handed-over transaction stays in the scheduler's list, without a batch.
+ * A recalled row takes no further handover. A handed-over transaction stays in the scheduler's list, without a batch.
  */
 #ifndef TORC_ROUTER_TRANSACTION_HOME_ORIGIN_H
 #define TORC_ROUTER_TRANSACTION_HOME_ORIGIN_H

@@ -61,8 +61,7 @@ struct router_habits {
     bool has_written;
     bool
         delays_batches; /* Several of its runs in the last batch have waited for pages, and none has had a conflict. */
-    uint32_t
-        bitmaps; /* A mask of the declared keys whose bits its arguments name (ranges_ahead.h). */
+    uint32_t bitmaps; /* The declared keys whose bits its arguments name (ranges_ahead.h). */
     uint32_t count;
     struct router_suffix {
         uint32_t key_index;
@@ -88,8 +87,7 @@ struct router_series {
 struct router_predictor {
     struct router_habits habits[SCRIPTS_COUNT]; /* By the hash of a script. */
     struct router_series series[SERIES_COUNT];  /* By their hashes. */
-    uint64_t
-        bitmaps_until_us; /* From then on no script has `bitmaps`, so none need be looked up. */
+    uint64_t bitmaps_until_us; /* From then on no script has `bitmaps`, which saves a lookup. */
 };
 
 struct router_predictor *router_predictor_new(const struct base_allocator *allocator)

@@ -38,20 +38,18 @@ static const char *name_of_move(const struct router_statement *statement, size_t
                       : by_side(statement->args[4], "lpush", "rpush");
 }
 
-static const char *name_of_pop(const struct router_statement *statement, size_t index)
+static const char *name_of_pop(const struct router_statement *statement, size_t)
 {
     struct router_key_words keys =
         router_command_keys(statement->command, statement->args, statement->arg_count);
     struct base_bytes side = statement->args[keys.first + keys.count];
-    (void)index;
     return base_word_is(side, "min") || base_word_is(side, "max")
                ? by_side(side, "zpopmin", "zpopmax")
                : by_side(side, "lpop", "rpop");
 }
 
-static const char *name_of_zadd(const struct router_statement *statement, size_t index)
+static const char *name_of_zadd(const struct router_statement *statement, size_t)
 {
-    (void)index;
     for (size_t i = 2;
          i + 2 < statement->arg_count && statement->args[i].size >= 2 &&
          statement->args[i].data[0] >= 'A' && !base_word_is(statement->args[i], "inf");
@@ -62,16 +60,14 @@ static const char *name_of_zadd(const struct router_statement *statement, size_t
     return "zadd";
 }
 
-static const char *name_of_getex(const struct router_statement *statement, size_t index)
+static const char *name_of_getex(const struct router_statement *statement, size_t)
 {
-    (void)index;
     return base_word_is(statement->args[statement->arg_count - 1], "persist") ? "persist"
                                                                               : "expire";
 }
 
-static const char *name_of_increx(const struct router_statement *statement, size_t index)
+static const char *name_of_increx(const struct router_statement *statement, size_t)
 {
-    (void)index;
     for (size_t i = 2; i < statement->arg_count; i++) {
         if (base_word_is(statement->args[i], "byfloat"))
             return "incrbyfloat";

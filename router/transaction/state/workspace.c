@@ -682,12 +682,11 @@ static bool window_get(const struct row_run *at, struct value_row *ret_row)
     return true;
 }
 
-static enum value_status row_get(void *context, struct base_bytes key, enum value_use use,
+static enum value_status row_get(void *context, struct base_bytes, enum value_use use,
                                  struct value_row *ret_row)
 {
     struct row_run *at = context;
     struct router_row *row = at->row;
-    (void)key;
     (void)use; /* A change of the expiry needs less here than in a shard. */
     if (router_row_is_partial(row) && window_get(at, ret_row))
         return VALUE_OK;
@@ -712,13 +711,12 @@ static uint8_t *row_room(void *context, size_t size)
 }
 
 /* The result may point to the old value, so only a change of a range may move that. */
-static void row_put(void *context, struct base_bytes key, const struct value_change *change)
+static void row_put(void *context, struct base_bytes, const struct value_change *change)
 {
     const struct row_run *at = context;
     struct router_workspace *space = at->space;
     struct router_row *row = at->row;
     struct base_builder before = row->value;
-    (void)key;
     TORC_ASSERT(change->kind != VALUE_CHANGE_RANGES); /* No command has that operation. */
     if (change->kind == VALUE_CHANGE_RANGE && router_row_is_partial(row)) {
         router_workspace_write_range(space, row, change->patch_at, change->patch);
@@ -750,9 +748,8 @@ static void row_put(void *context, struct base_bytes key, const struct value_cha
                            .summary = change->kind == VALUE_CHANGE_EXPIRY ? row->now.summary : 0};
 }
 
-static void row_delete(void *context, struct base_bytes key)
+static void row_delete(void *context, struct base_bytes)
 {
-    (void)key;
     router_workspace_erase(((struct row_run *)context)->row);
 }
 

@@ -662,12 +662,6 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
         return !own->blocked && round_join(pass, transaction, own);
     if (own->batch != NULL || own->blocked)
         return batch_join(pass, transaction);
-    /* One that has left the rounds goes without the later commands of its connection, whose keys it would lock too. */
-    if (has_left_rounds(transaction)) {
-        bool has_joined = batch_join(pass, transaction);
-        own->blocked = true;
-        return has_joined;
-    }
     bool wants_round = (forms_rounds || (pass->may_form_round && transaction->is_cut)) &&
                        !goes_alone(router, transaction);
     struct router_pipeline_plan plan = {.count = 1,
@@ -680,6 +674,12 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
         const struct router_outcome too_late = router_courier_refuse_overload(router->courier);
         router_transaction_fail(router, transaction, &too_late);
         return true;
+    }
+    /* One that has left the rounds goes without the later commands of its connection, whose keys it would lock too. */
+    if (has_left_rounds(transaction)) {
+        bool has_joined = batch_join(pass, transaction);
+        own->blocked = true;
+        return has_joined;
     }
     /* A piece of a pipeline may have only one shard. As a request on several keys it would cause cuts. */
     bool is_piece =

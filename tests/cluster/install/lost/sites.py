@@ -108,7 +108,7 @@ class Sites(Site):
                                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log))
 
     def start_services(self):
-        self.serve(self.block("The services", "docs/reference/standby.md").splitlines())
+        self.serve(self.block("The services", "docs/reference/history.md").splitlines())
 
     def status(self, profile):
         return json.loads(self.run(f"torc-admin status --json --profile {profile} 2>/dev/null", expect=None))

@@ -94,7 +94,7 @@ def first_cluster_and_growing(folder):
         reader.create()
         reader.follow(FIRST, "Trying it")
         write_users()
-        reader.follow("docs/run/production.md", "Rehearse a failure", expect=3)
+        reader.follow("docs/run/sizing.md", "Rehearsing a failure", expect=3)
         load = Load("a")
         reader.follow(GROWING, "Adding machines")
         load.move("d")
@@ -281,7 +281,7 @@ def standby(folder):
         application = Application()
         application.check("a")
         reader.follow(STANDBY, "Testing it")
-        reader.follow("docs/reference/standby.md", "Reading from a standby")
+        reader.follow("docs/reference/history.md", "Reading from a standby")
 
         reader.follow(STANDBY, "Switching on purpose")
         application.check("x")

@@ -1,5 +1,5 @@
 /*
- * admin/data/backup/receipts -- finds the receipts of blocking pops in a backup (docs/reference/receipts.md).
+ * admin/data/backup/receipts -- finds the receipts of blocking pops in a backup (docs/reference/data-types.md).
  *
  * A receipt may hold the only copy of a job. So a command that leaves receipts out must say so, and must not succeed.
  */

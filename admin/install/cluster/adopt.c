@@ -125,7 +125,7 @@ static int adopt(struct adoption *adoption)
         user_print("", &adoption->record.users[i]);
     if (admin_keys() == NULL)
         printf("No process uses the keys yet. Next, restart each with its key and key_rollout: 1 "
-               "(docs/run/first-cluster.md#keys-by-hand).\n");
+               "(docs/run/by-hand.md#adding-keys-to-a-running-cluster).\n");
     return 0;
 }
 
@@ -232,7 +232,7 @@ int admin_cluster_adopt_main(int argc, char **argv)
         "key to its access record. It changes no file that DIR has already, so it can be "
         "repeated.\n"
         "The cluster continues as before until its processes are restarted with the keys\n"
-        "(docs/run/first-cluster.md#keys-by-hand).\n"
+        "(docs/run/by-hand.md#adding-keys-to-a-running-cluster).\n"
         "\n"
         "With --check, the exit status is 3 if keys or users have changed since the first run, or\n"
         "if a node may still listen without keys.\n",

@@ -67,7 +67,7 @@ int admin_cluster_keys_main(int argc, char **argv)
         "torc-admin cluster keys DIR --cluster HEX --seeds ADDRESSES",
         "Makes cluster.yaml and the first keys for a cluster that does not run yet. It asks no\n"
         "node, and changes no file that DIR has already.\n"
-        "docs/run/first-cluster.md#keys-by-hand has the next steps.\n",
+        "docs/run/by-hand.md#keys-for-a-new-cluster has the next steps.\n",
         "  torc-admin cluster keys prod --cluster 00112233445566778899aabbccddeeff \\\n"
         "      --seeds tcp://10.0.0.1:7401,tcp://10.0.0.2:7401,tcp://10.0.0.3:7401\n",
         1, 1};

@@ -133,7 +133,7 @@ static void print_counters(void)
          "or the largest one so far.\n\n"
          "## A router: INFO\n\n"
          "CONFIG RESETSTAT sets the counters of connections, commands and transactions to 0.\n"
-         "[statistics.md](../use/statistics.md) has the other fields.");
+         "[compatibility.md](compatibility.md#info) has the other fields.");
     print_router(true);
     print_head("##", "A node: torc-admin status --json");
     PRINT_LIST(WIRE_NODE_COUNTERS, true);

@@ -101,7 +101,8 @@ def first_cluster_and_growing(folder):
         load.move("a")
         reader.follow(GROWING, "Taking nodes out")
         assert "//d:" not in reader.type("ssh a cat /etc/torc/cluster.yaml")
-        reader.follow(GROWING, "Smaller changes")
+        reader.follow(GROWING, "Shards and rebalancing")
+        reader.follow(GROWING, "Automatic balancing")
         reader.follow("docs/reference/balancing.md", "Removing shards", ("torc-admin", "TORC_PROFILE=prod torc-admin"),
                       (" 4", " 6"), (" 5", " 7"))
         load.check("b")

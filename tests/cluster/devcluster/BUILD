@@ -25,6 +25,11 @@ PAGES = [
     "//docs:packaged",
 ]
 
+LIBTORC = [
+    "//router:torc.h",
+    "//router/libtorc:libtorc.so.0",
+]
+
 NODE_CLIENT = [
     "//tests/compat/clients:node.sh",
     "//tests/compat/clients:node_packages",
@@ -40,7 +45,7 @@ NODE_CLIENT = [
         tags = tags,
     )
     for name, script, case, data, tags in [
-        ("first_hour_test", "first_hour.py", "readme_then_tour", [], []),
+        ("first_hour_test", "first_hour.py", "readme_then_tour", LIBTORC, []),
         ("tour_first_test", "first_hour.py", "tour_then_readme", [], ["long"]),
         ("advice_test", "first_hour.py", "advice", [], ["long"]),
         ("lost_majority_test", "first_hour.py", "lost_majority", [], ["long"]),

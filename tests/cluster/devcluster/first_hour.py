@@ -1,12 +1,14 @@
 #!/usr/bin/python3 -B
 """Types the README and the tour into one directory, and does what `status` advises. The argument names the case."""
 
+import os
 import re
+import shlex
 import sys
 from pathlib import Path
 
 from terminal import SAMPLE_COUNT, terminal
-from tests.cluster.lib.manual import BLOCK
+from tests.cluster.lib.manual import BLOCK, blocks_under
 from tests.cluster.lib.waiting import wait_until
 
 
@@ -14,6 +16,19 @@ def type_readme(reader):
     for command in BLOCK.search(Path("README.md").read_text())[2].splitlines():
         reader.type(command)
     assert reader.run("jobs -r"), "the console has exited"
+    reader.type_section("README.md", "More shards")
+
+
+def run_readme_program(reader):
+    """Builds the README's C program with the shared library. A Redis client must see its write."""
+    [program] = blocks_under("README.md", "From C", "c")
+    (reader.folder / "program.c").write_text(program)
+    header, library = (shlex.quote(os.path.abspath(folder)) for folder in ("router", "router/libtorc"))
+    reader.run(f"cc -Wall -Wextra -Werror -I{header} program.c -L{library} -l:libtorc.so.0 -o program")
+    cluster = reader.type("./dev status").split()[1]
+    node = re.search(r"tcp://\S+", reader.run("./dev ps"))[0]
+    reader.run(f"LD_LIBRARY_PATH={library} ./program {cluster} {node}")
+    assert reader.run("redis-cli -p 7379 GET colour") == '"green"\n'
 
 
 def type_tour(reader):
@@ -40,6 +55,7 @@ def advised(reader, pattern):
 
 def readme_then_tour(reader):
     type_readme(reader)
+    run_readme_program(reader)
     type_tour(reader)
     start_again(reader, nodes=5)
     reader.run("redis-cli -p 7379 FLUSHALL && ./dev down && ./dev up --detach")

@@ -102,6 +102,7 @@ static bool run_script(const char *const *lines)
     script = lines;
     load.options = (struct load_options){.backend = &backend,
                                          .ports = {listen_on_loopback()},
+                                         .port_count = 1,
                                          .commands = "WATCH {KEY}|MULTI;EXEC",
                                          .mode = LOAD_MODE_FILL,
                                          .clients = 1,

@@ -16,6 +16,9 @@ NOTICE_SECONDS = 10
 RECOVERY_SECONDS = 30 + 15
 # docs/run/repair.md, "A wrong clock".
 EXPIRY_ERROR_SECONDS = 4
+# docs/reference/pubsub.md, "Failures": torc closes subscribers after 4 s without an answer. A subscriber that is
+# reading keys notices that later.
+CLOSING_SECONDS = 4 + CLIENT_TIMEOUT_SECONDS
 # docs/reference/problems.md, history_behind and standby_behind, with a point per second.
 LAG_SECONDS = {"lag of the history, s": 3 + 5, "lag of the standby, s": 3 + 10}
 
@@ -23,7 +26,7 @@ NO_FAULT, KILLED, ZONES_APART = "no fault", "a node is killed", "two zones canno
 SWITCH = "a switch"
 # The rows of docs/reference/pauses.md that apply to a step; all other steps get NO_FAULT. Here a zone's node and router
 # share a machine, so each fault of a link also hits a router. A node that hands its shards over must be no worse than
-# one that is killed.
+# one that is killed. Only these steps may cost subscribers their connections.
 ROWS = {
     **dict.fromkeys(("kill", "crash", "wipe", "full", "exhaust", "swap", "repair", "restart", "rotate", "upgrade"),
                     [KILLED]),

@@ -7,15 +7,15 @@ import math
 import statistics
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from typing import NamedTuple
+from typing import NamedTuple, Optional
 
 from tests.cluster.lib import workload
 from tests.trial import bounds
 from tests.trial.record import (Audit, Calm, Catalog, Ended, Exit, Keys, Operation, Outage, Record, Recovery, Session,
-                                Status, StepDone, Transaction, Trouble, Usage, Writes, ZoneLoss)
+                                Status, StepDone, Subscription, Transaction, Trouble, Usage, Writes, ZoneLoss)
 
 PROBES = ("read", "write", "transaction")  # The light clients of the manual's table, which share no keys.
-READERS = ("read", "audit")
+READERS = ("read", "audit", "subscribe")
 # Errors that say "try again". clients.py begins the text of a lost connection or reply with CONNECTION.
 PASSING_ERRORS = ("CONNECTION", *workload.PASSING_ERRORS)
 
@@ -108,16 +108,17 @@ def impossible_values(transactions: list[Transaction]) -> Iterator[Flaw]:
                            f"{key} is {value}, which is more than its increments")
 
 
-def cycles(transactions: list[Transaction]) -> Iterator[Flaw]:
-    """Uses the rule of tests/lib/history/cycles.h, with the value of a counter as its version.
+def cycles(transactions: list[Transaction], chains: Iterable[list[int]]) -> Iterator[Flaw]:
+    """Uses the rule of tests/lib/history/cycles.h, with the value of a counter as its version. Each chain has indexes
+    of transactions that must also keep that order.
 
     A vertex is the index of a transaction, or a barrier between two sets of them. Barriers keep the graph linear."""
     graph: graphlib.TopologicalSorter[object] = graphlib.TopologicalSorter()
-    answered = sorted((one for one in transactions if one.values), key=lambda one: one.ended)
-    ends = [one.ended for one in answered]
+    by_end = sorted(enumerate(transactions), key=lambda pair: pair[1].ended)
+    ends = [one.ended for _, one in by_end]
     users: dict[tuple[str, int, bool], list[int]] = defaultdict(list)
-    for index, one in enumerate(answered):
-        graph.add(("ended", index + 1), ("ended", index), index)
+    for rank, (index, one) in enumerate(by_end):
+        graph.add(("ended", rank + 1), ("ended", rank), index)
         graph.add(index, ("ended", bisect.bisect_left(ends, one.began)))
         for key, value in one.values.items():
             users[key, value, key not in one.increments].append(index)
@@ -126,20 +127,39 @@ def cycles(transactions: list[Transaction]) -> Iterator[Flaw]:
             graph.add(earlier, *users[earlier])
             for index in users[later]:
                 graph.add(index, earlier)
+    for chain in chains:
+        for first, second in itertools.pairwise(chain):
+            graph.add(second, first)
     try:
         graph.prepare()
     except graphlib.CycleError as error:
-        cycle = [answered[vertex] for vertex in error.args[1][1:] if isinstance(vertex, int)]
-        yield Flaw(max(one.ended for one in cycle), f"each must precede the next, and the last the first: {cycle}")
+        cycle = [transactions[vertex] for vertex in error.args[1][1:] if isinstance(vertex, int)]
+        yield Flaw(max(one.began for one in cycle), f"each must precede the next, and the last the first: {cycle}")
+
+
+def first_arrivals(record: Record) -> dict[Optional[int], float]:
+    """Returns for each message when the first subscriber got it."""
+    arrivals: dict[Optional[int], float] = {}
+    for message, time in (pair for one in record.all(Subscription) for pair in one.messages):
+        arrivals[message] = min(time, arrivals.get(message, time))
+    return arrivals
 
 
 def check_order(record: Record) -> Verdict:
-    transactions, audits = record.all(Transaction), record.all(Audit)
+    """A transaction has committed by the time that its message arrives, even if its reply comes later."""
+    transactions, audits, arrivals = record.all(Transaction), record.all(Audit), first_arrivals(record)
+    answered = [one._replace(ended=min(one.ended, arrivals.get(one.message, math.inf)))
+                for one in transactions if one.ended < math.inf]
+    pipelines = defaultdict(list)
+    for index, one in enumerate(answered):
+        if one.pipeline is not None:
+            pipelines[one.pipeline].append(index)
     # An interrupted run lacks the increments that were under way.
-    flaws = [*cycles(transactions), *(impossible_values(transactions) if record.all(Writes) else ())]
+    flaws = [*cycles(answered, pipelines.values()), *(impossible_values(transactions) if record.all(Writes) else ())]
     flaws += [Flaw(one.time, f"an audit has read a total of {one.total}") for one in audits
               if one.total != workload.BALANCE * len(workload.ACCOUNTS)]
-    return Verdict("order", "transactions have a serial order", len(transactions) + len(audits), "transactions", flaws)
+    return Verdict("order", "transactions and pipelines have a serial order", len(transactions) + len(audits),
+                   "transactions", flaws)
 
 
 # ---- Service ----
@@ -239,6 +259,59 @@ def check_history(record: Record) -> Verdict:
     return Verdict("history", "the history and the standby keep up while no fault lasts", count, "answers", flaws)
 
 
+# ---- Messages ----
+
+
+def excused_until(record: Record, began: float, ended: float) -> float:
+    """Returns when the sites had recovered from the steps of this time that may cost subscribers their connections."""
+    recoveries = (recovered_at(record, one) for one in record.all(StepDone)
+                  if one.kind in bounds.ROWS and one.began < ended)
+    return max((time for time in recoveries if time > began), default=-math.inf)
+
+
+def spurious_messages(record: Record) -> Iterator[Flaw]:
+    sent = {one.message for one in record.all(Transaction)}
+    for one in record.all(Subscription):
+        seen = set()
+        for message, time in one.messages:
+            if message in seen or message not in sent:
+                what = "again" if message in seen else "although no client has published it"
+                yield Flaw(time, f"a subscriber of host {one.router} got the message {message} {what}")
+            seen.add(message)
+
+
+def missed_messages(record: Record, published: list[Transaction], arrivals: dict[Optional[int], float]
+                    ) -> Iterator[Flaw]:
+    """A message counts as published once its client has a reply, or any subscriber has the message."""
+    for one in record.all(Subscription):
+        got = {message for message, _ in one.messages}
+        for sent in (sent for sent in published if one.began < sent.began < one.ended and sent.message not in got):
+            known = min(sent.ended, arrivals.get(sent.message, math.inf))
+            due = max(known, excused_until(record, sent.began, known + bounds.CLOSING_SECONDS)) + bounds.CLOSING_SECONDS
+            if one.ended > due:
+                yield Flaw(sent.began, f"a subscriber of host {one.router} has missed the message {sent.message}, and"
+                                       f" kept its connection for {one.ended - sent.began:.0f} s: {sent}")
+
+
+def check_messages(record: Record) -> Verdict:
+    """The promises of docs/use/pubsub.md. Until an upgrade has raised the level, only `spurious_messages` applies."""
+    claim = "subscribers get each message once and in one order, or lose their connections"
+    if not record.all(Writes):  # An interrupted run lacks the open subscriptions, and the steps of its last round.
+        return Verdict("messages", claim, 0, "messages", [])
+    since = max((recovered_at(record, one) for one in record.all(StepDone) if one.kind == "upgrade"), default=0)
+    subscriptions, arrivals = record.all(Subscription), first_arrivals(record)
+    published = [one for one in record.all(Transaction) if one.message is not None and one.began > since]
+    delivered = [one for one in published if one.message in arrivals]
+    index_of = {one.message: index for index, one in enumerate(delivered)}
+    orders = ([index_of[message] for message in dict(one.messages) if message in index_of] for one in subscriptions)
+    flaws = [*spurious_messages(record), *cycles(delivered, orders), *missed_messages(record, published, arrivals)]
+    # Without this rule, a router could keep the promises by closing its subscribers all the time.
+    flaws += [Flaw(one.ended, f"a subscriber of host {one.router} has lost its connection without a fault")
+              for one in subscriptions if one.is_lost and one.ended > since
+              and excused_until(record, one.ended - bounds.CLOSING_SECONDS, one.ended) < 0]
+    return Verdict("messages", claim, len(delivered), "messages", flaws)
+
+
 # ---- Resources ----
 
 
@@ -281,7 +354,7 @@ def check_steps(record: Record) -> Verdict:
 
 
 def judge(record: Record, pauses: dict[str, float]) -> list[Verdict]:
-    verdicts = [check_writes(record), check_order(record), check_restores(record), check_exits(record),
-                check_pauses(record, pauses), check_status(record), check_zones(record, pauses),
+    verdicts = [check_writes(record), check_order(record), check_messages(record), check_restores(record),
+                check_exits(record), check_pauses(record, pauses), check_status(record), check_zones(record, pauses),
                 check_history(record), check_growth(record), check_steps(record)]
     return [one._replace(flaws=sorted(one.flaws)) for one in verdicts]

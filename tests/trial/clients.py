@@ -1,6 +1,7 @@
 """The steady clients. Each is a thread with one connection, and records what it sees without judging it."""
 
 import collections
+import contextlib
 import dataclasses
 import functools
 import itertools
@@ -22,17 +23,32 @@ from redis.retry import Retry
 from tests.cluster.lib import workload
 from tests.trial import bounds
 from tests.trial.checks import PROBES
-from tests.trial.record import Audit, Operation, Session, Transaction, Writes
+from tests.trial.record import Audit, Operation, Session, Subscription, Transaction, Writes
 from tests.trial.schedule import ZONES
 from tests.trial.sites import USER, Machine, World
 
 COUNTERS = [f"counter:{i}" for i in range(8)]
+CHANNELS, CHANNEL_PATTERN = [f"news:{i}" for i in range(3)], "news:*"
+# ARGV has the number of keys to increment, the channel and the message.
+PUBLISHING_SCRIPT = """
+local values = {}
+for i, key in ipairs(KEYS) do
+    values[i] = redis.call(i <= tonumber(ARGV[1]) and 'INCR' or 'GET', key) or 0
+end
+redis.call('PUBLISH', ARGV[2], ARGV[3])
+return values
+"""
+PIPELINE_LENGTHS, PUBLISHING_PIPELINES_SHARE = (2, 12), 0.25
+# The callers of these kinds send at the same moments. At this low rate, they would otherwise hardly ever meet on a key.
+SIMULTANEOUS = ("pipeline", "publish")
+LISTEN_SECONDS, READ_PAUSE_SECONDS, AWAY_SECONDS = 0.5, 1, 60
 PROBE_KEYS, PROBE_VALUE = 50, "p" * 100
 SESSION_SECONDS, SESSIONS_KEPT = (5, 30), 200
 PROBE_RETRY_SECONDS, RETRY_SECONDS = 0.05, 0.5
 PATIENT_SECONDS, PATIENT_TRIES = 30, 12
 
 Result = TypeVar("Result")
+Command = tuple[str | int, ...]
 Action = Callable[[Any, int], object]  # Gets a connection, and the number of the client's successes so far.
 
 # The library would reconnect after each LOADING. The TLS handshakes of all threads would then stall this process.
@@ -116,9 +132,61 @@ class Caller:
 
     def run(self, pause_seconds: float, over: threading.Event) -> None:
         for number in itertools.count():
-            if over.wait(random.uniform(0, 2 * pause_seconds)):
+            until_tick = pause_seconds - time.time() % pause_seconds
+            if over.wait(until_tick if self.kind in SIMULTANEOUS else random.uniform(0, 2 * pause_seconds)):
                 return
             self.operate(number, over)
+
+
+class Subscriber(Caller):
+    """Each operation is a subscription to all channels. The subscriber of the last zone uses a pattern."""
+
+    def __init__(self, world: World, zone: int, read_counters: Callable[[Any], None]) -> None:
+        super().__init__(world, "subscribe", zone, self.subscribe)
+        self.read_counters = read_counters
+        self.subscribed: Optional[tuple[Machine, Any]] = None
+
+    def subscribe(self, client: Any, _: int) -> None:
+        command, *names = ("PSUBSCRIBE", CHANNEL_PATTERN) if self.zone == ZONES[-1] else ("SUBSCRIBE", *CHANNELS)
+        connection = client.connection_pool.make_connection()
+        try:
+            connection.send_command(command, *names)
+            while connection.read_response() != [command.lower().encode(), names[-1].encode(), len(names)]:
+                pass
+        except redis.RedisError:
+            connection.disconnect()
+            raise
+        self.subscribed = next(machine for machine, one in self.clients.items() if one is client), connection
+
+    def listen(self, machine: Machine, connection: Any, over: threading.Event) -> None:
+        """Reads the counters just after some messages, since that read must see the message's commit.
+
+        A subscriber that has failed over returns to its own router. Otherwise all would end up on one router."""
+        began, is_lost, last_read = time.time(), False, 0.0
+        messages: list[tuple[int, float]] = []
+        reader = connect(machine, bounds.CLIENT_TIMEOUT_SECONDS)
+        try:
+            while not over.is_set() and (time.time() - began < AWAY_SECONDS or machine.zone == self.zone):
+                if not connection.can_read(LISTEN_SECONDS):
+                    continue
+                messages.append((int(connection.read_response()[-1]), time.time()))
+                if time.time() - last_read > READ_PAUSE_SECONDS:
+                    with contextlib.suppress(redis.RedisError):  # The other clients record the errors of reads.
+                        self.read_counters(reader)
+                    last_read = time.time()
+        except redis.ConnectionError:
+            is_lost = True
+        finally:
+            self.world.record.add(Subscription(began, time.time(), machine.host, is_lost, messages))
+            connection.disconnect()
+            reader.connection_pool.disconnect()
+
+    def run(self, pause_seconds: float, over: threading.Event) -> None:
+        while not over.wait(pause_seconds):
+            self.subscribed = None
+            self.operate(0, over)
+            if self.subscribed:
+                self.listen(*self.subscribed, over)
 
 
 def probe(kind: str, zone: int, client: Any, number: int) -> None:
@@ -132,6 +200,17 @@ def probe(kind: str, zone: int, client: Any, number: int) -> None:
         client.mset({key: PROBE_VALUE, other: PROBE_VALUE})
 
 
+def commands_of(keys: list[str], increments: list[str], message: Optional[int]) -> list[Command]:
+    commands: list[Command] = [("INCR" if key in increments else "GET", key) for key in keys]
+    return commands if message is None else [*commands, ("PUBLISH", random.choice(CHANNELS), message)]
+
+
+def queued(pipeline: Any, commands: list[Command]) -> Any:
+    for command in commands:
+        pipeline.execute_command(*command)
+    return pipeline
+
+
 class Clients:
     def __init__(self, world: World, rate: float) -> None:
         self.world, self.record, self.over = world, world.record, threading.Event()
@@ -142,11 +221,14 @@ class Clients:
         callers = []
         for teller, zone in zip(range(workload.TELLERS), ZONES, strict=True):
             actions: dict[str, Action] = {kind: functools.partial(probe, kind, zone) for kind in PROBES}
-            actions |= {"transfer": functools.partial(self.transfer, teller), "counters": self.count}
+            actions |= {"transfer": functools.partial(self.transfer, teller), "counters": self.count,
+                        "pipeline": self.send_pipeline, "publish": self.publish}
             callers += [Caller(world, kind, zone, action) for kind, action in actions.items()]
         callers += [Caller(world, "producer", 1, self.produce), Caller(world, "consumer", 2, self.bank.consume),
                     Caller(world, "sessions", 3, self.use_sessions), Caller(world, "audit", 1, self.audit)]
-        self.threads = [threading.Thread(target=one.run, args=(len(callers) / rate, self.over)) for one in callers]
+        subscribers = [Subscriber(world, zone, self.read_counters) for zone in ZONES]
+        self.threads = [threading.Thread(target=one.run, args=(len(callers) / rate, self.over))
+                        for one in (*callers, *subscribers)]
 
     def start(self) -> None:
         for thread in self.threads:
@@ -167,23 +249,65 @@ class Clients:
     def audit(self, client: Any, _: int) -> None:
         self.record.add(Audit(time.time(), sum(int(value or 0) for value in client.mget(workload.ACCOUNTS))))
 
+    def read_counters(self, client: Any) -> None:
+        self.transact(client, COUNTERS, [])
+
     def count(self, client: Any, _: int) -> None:
         keys = random.sample(COUNTERS, random.randint(1, 3))
         self.transact(client, keys, keys[:random.randint(0, len(keys))])
 
-    def transact(self, client: Any, keys: list[str], increments: list[str]) -> None:
-        client.ping()  # A try without a connection would count as an increment that may have happened.
-        pipeline = client.pipeline(transaction=len(keys) > 1)
-        for key in keys:
-            pipeline.execute_command("INCR" if key in increments else "GET", key)
-        began = time.time()
+    def publish(self, client: Any, _: int) -> None:
+        """Sends a plain PUBLISH, or one inside a MULTI or a script."""
+        keys = random.sample(COUNTERS, random.randint(0, 3))
+        self.transact(client, keys, keys[:random.randint(0, len(keys))], next(self.serials))
+
+    def transact(self, client: Any, keys: list[str], increments: list[str], message: Optional[int] = None) -> None:
+        """The increments are the first of the keys."""
+        if increments:
+            client.ping()  # A try without a connection would count as an increment that may have happened.
+        commands = commands_of(keys, increments, message)
+        tried = Transaction(time.time(), math.inf, increments, {}, message)
         try:
-            values = {key: int(value or 0) for key, value in zip(keys, pipeline.execute(), strict=True)}
+            if keys and message is not None and random.random() < 0.5:
+                replies = client.eval(PUBLISHING_SCRIPT, len(keys), *keys, len(increments), *commands[-1][1:])
+            else:
+                replies = queued(client.pipeline(transaction=len(commands) > 1), commands).execute()
         except redis.RedisError as error:
-            if not text_of(error).startswith("TIMEOUT"):  # That error promises that nothing was done.
-                self.record.add(Transaction(began, math.inf, increments, {}))
+            self.record_error(tried, error)
             raise
-        self.record.add(Transaction(began, time.time(), increments, values))
+        self.record_replies(tried._replace(ended=time.time()), keys, replies)
+
+    def send_pipeline(self, client: Any, _: int) -> None:
+        client.ping()
+        parts: list[tuple[list[str], list[str], Optional[int]]] = [
+            ([key], random.choice(([key], [])), None)
+            for key in random.choices(COUNTERS, k=random.randint(*PIPELINE_LENGTHS))]
+        if random.random() < PUBLISHING_PIPELINES_SHARE:
+            parts.append(([], [], next(self.serials)))
+        pipeline = queued(client.pipeline(transaction=False), [commands_of(*part)[0] for part in parts])
+        number, began = next(self.serials), time.time()
+        try:
+            replies = pipeline.execute(raise_on_error=False)
+        except redis.RedisError as error:
+            replies = [error] * len(parts)
+        ended = time.time()
+        for (keys, increments, message), reply in zip(parts, replies, strict=True):
+            tried = Transaction(began, math.inf, increments, {}, message, number)
+            if isinstance(reply, redis.RedisError):
+                self.record_error(tried, reply)
+            else:
+                self.record_replies(tried._replace(ended=ended), keys, [reply])
+        for reply in replies:
+            if isinstance(reply, redis.RedisError):
+                raise reply
+
+    def record_replies(self, done: Transaction, keys: list[str], replies: list[Any]) -> None:
+        values = zip(keys, replies[:len(keys)], strict=True)
+        self.record.add(done._replace(values={key: int(value or 0) for key, value in values}))
+
+    def record_error(self, tried: Transaction, error: Exception) -> None:
+        if not text_of(error).startswith("TIMEOUT"):  # That error promises that nothing was done.
+            self.record.add(tried)
 
     def use_sessions(self, client: Any, _: int) -> None:
         key, seconds, began = f"session:{next(self.serials)}", random.randint(*SESSION_SECONDS), time.time()

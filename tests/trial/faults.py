@@ -192,6 +192,7 @@ def sabotage(world: World, step: Step) -> Iterator[None]:
             time.sleep(2)
 
     clients.patiently(world, lambda client: client.delete("ledger:teller0", catalog.PARTS[0][0], *clients.COUNTERS))
+    clients.patiently(world, lambda client: client.publish(clients.CHANNELS[0], -1))
     os.kill(world.supervisor.pid(world.standby.loader), signal.SIGKILL)
     world.supervisor.await_exit(world.standby.loader)
     world.standby.start_service()

@@ -85,12 +85,25 @@ class Operation(NamedTuple):
 
 
 class Transaction(NamedTuple):
-    """One try to increment and read counters. Without a reply, `ended` is infinite and `values` is empty."""
+    """One try to increment and read counters, to publish a message, or both. Each command of a pipeline is a
+    transaction of its own. Without a reply, `ended` is infinite and `values` is empty."""
 
     began: float
     ended: float
     increments: list[str]
     values: dict[str, int]
+    message: Optional[int] = None  # Each message is another number.
+    pipeline: Optional[int] = None  # The record has the commands of a pipeline in the order in which they were sent.
+
+
+class Subscription(NamedTuple):
+    """One connection of a subscriber to all channels, from the confirmation on."""
+
+    began: float
+    ended: float
+    router: int
+    is_lost: bool  # False: the subscriber itself has closed the connection.
+    messages: list[tuple[int, float]]  # Each message, with the time of its arrival.
 
 
 class Audit(NamedTuple):
@@ -162,7 +175,7 @@ class Stall(NamedTuple):
 
 KINDS = {kind.__name__: kind for kind in (Began, Ended, Trouble, StepDone, Recovery, Calm, Outage, Operation,
                                           Transaction, Audit, Session, Writes, Keys, Catalog, Exit, Status, Usage,
-                                          Stall, ZoneLoss)}
+                                          Stall, ZoneLoss, Subscription)}
 Entry = TypeVar("Entry")
 
 

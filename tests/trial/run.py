@@ -15,7 +15,7 @@ from processes import Failure, wait_until
 
 from tests.cluster.lib import workload
 from tests.trial import bounds, catalog, faults, observers, work, zones
-from tests.trial.clients import COUNTERS, Clients, patiently
+from tests.trial.clients import Clients, patiently
 from tests.trial.page import clock_text
 from tests.trial.record import Began, Calm, Ended, Keys, Recovery, StepDone, Trouble, Writer
 from tests.trial.schedule import CALM_SHARE, KINDS, Round, Step
@@ -104,7 +104,7 @@ class Run:
         self.say("reading all keys")
         time.sleep(bounds.REQUEST_TIMEOUT_SECONDS)
         self.record.add(Keys(time.time(), patiently(world, workload.read_keys), None))
-        patiently(world, lambda client: clients.transact(client, COUNTERS, []))
+        patiently(world, clients.read_counters)
         catalog.read(world)
         world.primary.admin("balance")  # Its decisions belong in the log.
         world.primary.admin("verify")

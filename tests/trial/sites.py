@@ -185,7 +185,7 @@ class World:
         (self.scratch / "password").write_text(self.password)
         self.supervisor.run(self.primary.command(
             "user", "set", USER, "--password-file", self.scratch / "password", "--profile", self.primary.profile,
-            "--", "on", "~*", "+@all", "-@dangerous", "+flushdb"))
+            "--", "on", "~*", "&*", "+@all", "-@dangerous", "+flushdb"))
 
     def start_services(self) -> None:
         began = time.time()

@@ -17,8 +17,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from tests.cluster.lib.workload import ACCOUNTS, BALANCE  # noqa: E402
 from tests.trial import ROOT, bounds, checks, faults, main, programs, schedule, work, zones  # noqa: E402
 from tests.trial.record import (Audit, Began, Calm, Catalog, Ended, Exit, Keys, Operation, Outage, Record,  # noqa: E402
-                                Recovery, Session, Stall, Status, StepDone, Transaction, Trouble, Usage, Writer, Writes,
-                                ZoneLoss)
+                                Recovery, Session, Stall, Status, StepDone, Subscription, Transaction, Trouble, Usage,
+                                Writer, Writes, ZoneLoss)
 
 PAUSES = {bounds.NO_FAULT: 0.1, bounds.KILLED: 0.4, bounds.SWITCH: 3}
 
@@ -37,6 +37,10 @@ def status(at, health):
     return Status(at, at + 0.1, "east", True, health, {})
 
 
+def subscriber(*messages, began=29, ended=60, is_lost=False):
+    return Subscription(began, ended, 1, is_lost, [(message, 33) for message in messages])
+
+
 GOOD = [
     Began(1, "./dev trial", "torc"),
     Writes([("transfer", name, sent, acknowledged, (*ACCOUNTS[:2], 5))
@@ -44,6 +48,7 @@ GOOD = [
     Keys(50, keys("first"), 5), Keys(400, keys("first", "second"), None),
     Catalog(1, "written", [1, 2]), Catalog(2, "read", [1, 2]), Catalog(3, "restored", [1, 2]),
     Transaction(1, 2, ["a", "b"], {"a": 1, "b": 1}), Audit(3, BALANCE * len(ACCOUNTS)),
+    Transaction(3, 4, [], {}, 0), Subscription(2, 5, 1, False, [(0, 4)]),
     StepDone(10, 20, "kill", "a kill"), Exit(10, "node", -9, -9), Recovery(20, 23), status(22, "healthy"),
     Operation(10, 11.3, "write", 1, ["CONNECTION closed"]),
     ZoneLoss(110, 130, 1, [2]), *(Operation(120, 120.1, kind, 2, []) for kind in checks.PROBES),
@@ -131,6 +136,59 @@ class Checks(unittest.TestCase):
         self.expect("order", unanswered, Transaction(2.1, 2.2, [], {"a": 2}))
         self.expect("order", Transaction(1, 2, ["a"], {"a": 1}))
 
+    def test_a_pipeline_keeps_its_order(self):
+        first, second = (Transaction(3, 4, [key], {key: 2}, pipeline=7) for key in "ab")
+        overtaken = Transaction(3, 4, [], {"a": 1, "b": 2})
+        self.expect("", first, second, Transaction(3, 4, [], {"a": 2, "b": 1}))
+        self.expect("order", first, second, overtaken)
+        self.expect("", first, second._replace(pipeline=8), overtaken)
+        self.expect("", first._replace(ended=math.inf, values={}), second, overtaken)
+        self.expect("order", first, Transaction(3, 4, [], {"a": 1}, pipeline=7))
+
+    def test_a_read_after_a_message_sees_its_commit(self):
+        commit = Transaction(30, 36, ["a"], {"a": 2}, 1)
+        pipeline = commit._replace(message=None, pipeline=7), Transaction(30, 36, [], {}, 1, 7)
+        for sent in [commit], pipeline:
+            self.expect("", *sent, subscriber(1), Transaction(32, 35, [], {"a": 1}))
+            self.expect("order", *sent, subscriber(1), Transaction(34, 35, [], {"a": 1}))
+
+    def test_subscribers_agree_on_one_order(self):
+        sent = Transaction(30, 32, [], {}, 1), Transaction(30, math.inf, [], {}, 2)
+        self.expect("", *sent, subscriber(2, 1), subscriber(2, 1))
+        self.expect("messages", *sent, subscriber(1, 2), subscriber(2, 1))
+
+    def test_messages_follow_replies_and_commits(self):
+        for first, second in ((Transaction(30, 31, [], {}, 1), Transaction(31.5, 32, [], {}, 2)),
+                              (Transaction(30, 32, ["a"], {"a": 2}, 1), Transaction(30, 32, ["a"], {"a": 3}, 2)),
+                              (Transaction(30, 32, [], {"a": 1}, 1), Transaction(30, 32, ["a"], {"a": 2}, 2))):
+            self.expect("", first, second, subscriber(1, 2))
+            self.expect("messages", first, second, subscriber(2, 1))
+
+    def test_a_message_arrives_at_most_once(self):
+        self.expect("messages", Transaction(30, 32, [], {}, 1), subscriber(1, 1))
+        self.expect("messages", subscriber(1))
+
+    def test_a_subscriber_gets_every_message_or_is_closed(self):
+        answered, unanswered = Transaction(30, 32, [], {}, 1), Transaction(30, math.inf, [], {}, 1)
+        self.expect("messages", answered, subscriber())
+        self.expect("", answered, subscriber(began=31))
+        self.expect("", unanswered, subscriber())
+        self.expect("messages", unanswered, subscriber(), subscriber(1))
+        fault = StepDone(30, 40, "kill", "a kill"), Recovery(40, 42), status(41, "healthy")
+        self.expect("", answered, *fault, subscriber(ended=46, is_lost=True))
+        self.expect("messages", answered, *fault, subscriber(ended=48))
+
+    def test_only_a_fault_closes_a_subscriber(self):
+        self.expect("", subscriber(began=9, ended=12, is_lost=True))
+        self.expect("messages", subscriber(is_lost=True))
+        self.expect("messages", subscriber(is_lost=True), StepDone(50, 70, "grow", "a machine joins"))
+
+    def test_the_order_of_messages_counts_from_the_upgrade_on(self):
+        upgrade = StepDone(29, 40, "upgrade", "an upgrade"), Recovery(40, 42), status(41, "healthy")
+        self.expect("", Transaction(30, 32, [], {}, 1), subscriber(), *upgrade, Transaction(61, 62, [], {}, 2),
+                    Subscription(60, 70, 1, False, [(2, 62)]))
+        self.expect("messages", Transaction(43, 44, [], {}, 1), subscriber(), *upgrade)
+
     def test_exits(self):
         self.expect("exits", Exit(5, "node", 0, None))
         self.expect("exits", Exit(5, "node", -6, 0))
@@ -190,7 +248,7 @@ class Checks(unittest.TestCase):
     def test_a_failed_or_unfinished_run(self):
         self.expect("steps", Trouble(5, "grow has failed"))
         interrupted = Record([Recovery(0, 1), Operation(2, 9, "write", 1, [])])
-        self.assertEqual([one.word for one in checks.judge(interrupted, PAUSES)], ["not judged"] * 9 + ["FAILED"])
+        self.assertEqual([one.word for one in checks.judge(interrupted, PAUSES)], ["not judged"] * 10 + ["FAILED"])
 
     def test_the_manual_has_the_bounds_and_the_old_version(self):
         self.assertLessEqual(set(bounds.ROWS), set(schedule.KINDS))

@@ -28,8 +28,8 @@ SWITCH = "a switch"
 # share a machine, so each fault of a link also hits a router. A node that hands its shards over must be no worse than
 # one that is killed. Only these steps may cost subscribers their connections.
 ROWS = {
-    **dict.fromkeys(("kill", "crash", "wipe", "full", "exhaust", "swap", "repair", "restart", "rotate", "upgrade"),
-                    [KILLED]),
+    **dict.fromkeys(("kill", "crash", "wipe", "full", "exhaust", "swap", "repair", "restart", "rotate", "upgrade",
+                     "finish"), [KILLED]),
     "freeze": ["a node freezes"],
     "isolate": ["a node is cut off", "a router is cut off with a node"],
     "partition": [ZONES_APART],

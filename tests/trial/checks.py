@@ -11,10 +11,12 @@ from typing import NamedTuple, Optional
 
 from tests.cluster.lib import workload
 from tests.trial import bounds
-from tests.trial.record import (Audit, Calm, Catalog, Ended, Exit, Keys, Operation, Outage, Record, Recovery, Session,
-                                Status, StepDone, Subscription, Transaction, Trouble, Usage, Writes, ZoneLoss)
+from tests.trial.record import (Audit, Calm, Catalog, Cutover, Ended, Exit, Keys, Operation, Outage, Record, Recovery,
+                                Session, Status, StepDone, Subscription, Transaction, Trouble, Usage, Writes, ZoneLoss)
+from tests.trial.schedule import KINDS
 
 PROBES = ("read", "write", "transaction")  # The light clients of the manual's table, which share no keys.
+UPGRADE = ("upgrade", "finish")
 READERS = ("read", "audit", "subscribe")
 # Errors that say "try again". clients.py begins the text of a lost connection or reply with CONNECTION.
 PASSING_ERRORS = ("CONNECTION", *workload.PASSING_ERRORS)
@@ -243,6 +245,20 @@ def check_zones(record: Record, pauses: dict[str, float]) -> Verdict:
                    flaws)
 
 
+def check_cutovers(record: Record) -> Verdict:
+    """Counts only the commands that a fault has hit. The manual lets an operator repeat those."""
+    flaws, count = [], 0
+    for one in record.all(Cutover):
+        is_hit = any(KINDS[step.kind].is_fault and one.began <= step.began < one.ended for step in record.all(StepDone))
+        count += is_hit
+        if one.failures and not is_hit:
+            flaws.append(Flaw(one.began, f"the command of {one.kind} has failed without a fault: {one.failures[0]}"))
+        if one.open_routers:
+            flaws.append(Flaw(one.ended, f"both sites are open: the hosts {one.open_routers} still serve reads"))
+    return Verdict("cutovers", "a switch and a raise of the level complete despite a fault, and one site is open",
+                   count, "commands", flaws)
+
+
 def check_history(record: Record) -> Verdict:
     """Counts a lag only from the clients' start on, and from the recovery after a step that may stop points."""
     stops = [(one.began, recovered_at(record, one)) for one in record.all(StepDone) if one.kind in bounds.STOP_POINTS]
@@ -298,7 +314,7 @@ def check_messages(record: Record) -> Verdict:
     claim = "subscribers get each message once and in one order, or lose their connections"
     if not record.all(Writes):  # An interrupted run lacks the open subscriptions, and the steps of its last round.
         return Verdict("messages", claim, 0, "messages", [])
-    since = max((recovered_at(record, one) for one in record.all(StepDone) if one.kind == "upgrade"), default=0)
+    since = max((recovered_at(record, one) for one in record.all(StepDone) if one.kind in UPGRADE), default=0)
     subscriptions, arrivals = record.all(Subscription), first_arrivals(record)
     published = [one for one in record.all(Transaction) if one.message is not None and one.began > since]
     delivered = [one for one in published if one.message in arrivals]
@@ -356,5 +372,5 @@ def check_steps(record: Record) -> Verdict:
 def judge(record: Record, pauses: dict[str, float]) -> list[Verdict]:
     verdicts = [check_writes(record), check_order(record), check_messages(record), check_restores(record),
                 check_exits(record), check_pauses(record, pauses), check_status(record), check_zones(record, pauses),
-                check_history(record), check_growth(record), check_steps(record)]
+                check_cutovers(record), check_history(record), check_growth(record), check_steps(record)]
     return [one._replace(flaws=sorted(one.flaws)) for one in verdicts]

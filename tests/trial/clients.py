@@ -99,6 +99,17 @@ def patiently(world: World, action: Callable[[Any], Result], database: int = 0) 
     raise Failure(f"a client gave up after {PATIENT_TRIES} tries: {last}")
 
 
+def serves(machine: Machine) -> bool:
+    client = connect(machine, bounds.CLIENT_TIMEOUT_SECONDS)
+    try:
+        client.get(random.choice(COUNTERS))
+        return True
+    except redis.RedisError:
+        return False
+    finally:
+        client.connection_pool.disconnect()
+
+
 class Caller:
     """Uses the router of its zone at the primary site. While that router is down, it uses that of the next zone."""
 

@@ -93,7 +93,8 @@ def ends_of(world: World, step: Step) -> tuple[list[int], list[int]]:
 
 
 def repair_links(world: World) -> None:
-    for machine in world.primary.all_machines:
+    """The sites may have switched their roles since the fault began."""
+    for machine in (one for site in world.sites for one in site.all_machines):
         run(world.hosts.on(machine.host, ["nft", "flush ruleset"]))
 
 

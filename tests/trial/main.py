@@ -18,7 +18,7 @@ from processes import Failure, Refusal, die_with_parent, run
 
 from tests.trial import ROOT, bounds, programs, record, schedule
 
-MINUTES, RATE, FLAWS_PRINTED = 23, 100, 5
+MINUTES, RATE, FLAWS_PRINTED = 27, 100, 5
 DESCRIPTION = f"""\
 Runs a cluster and its standby in network namespaces, upgrades both from {programs.OLD_VERSION}, and
 mixes faults with an operator's work while clients run. Then it judges what the clients saw,

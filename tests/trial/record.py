@@ -72,6 +72,16 @@ class ZoneLoss(NamedTuple):
     changing: list[int]  # The shards that were replacing a replica at `began`.
 
 
+class Cutover(NamedTuple):
+    """The command of a `switch`, or the one with which `finish` raises the level, from its warning to its success."""
+
+    began: float
+    ended: float
+    kind: str
+    failures: list[str]  # The command ran again after each.
+    open_routers: list[int]  # The hosts of the former primary site that served a read after a switch.
+
+
 class Operation(NamedTuple):
     """The time from a client's first try to its next success."""
 
@@ -175,7 +185,7 @@ class Stall(NamedTuple):
 
 KINDS = {kind.__name__: kind for kind in (Began, Ended, Trouble, StepDone, Recovery, Calm, Outage, Operation,
                                           Transaction, Audit, Session, Writes, Keys, Catalog, Exit, Status, Usage,
-                                          Stall, ZoneLoss, Subscription)}
+                                          Stall, ZoneLoss, Subscription, Cutover)}
 Entry = TypeVar("Entry")
 
 

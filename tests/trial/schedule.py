@@ -1,7 +1,7 @@
 """Draws the steps of a run from a seed. Pure.
 
 A round is one step, or two at once. The next round begins when both sites are healthy again. All faults of a round hit
-the same zone, and none runs beside work that restarts machines. So two of the three zones always stay connected.
+the same zone, and none runs while work restarts machines. So two of the three zones always stay connected.
 """
 
 import random
@@ -54,12 +54,19 @@ KINDS = {
     "bulk": Kind("a bulk load", "data", 5),
     "undelete": Kind("keys are deleted, and restored from the history", "data services", 15),
     "restore": Kind("a past point is restored into another database", "data services", 10),
-    "switch": Kind("the sites switch their roles", f"{MACHINES} order data services standby", 10),
-    "upgrade": Kind("both sites are upgraded, go back, and are upgraded again", f"{MACHINES} order services standby",
-                    180),
+    "switch": Kind("the sites switch their roles", "clock order data services", 10),
+    "upgrade": Kind("both sites are upgraded and go back; the standby and some other machines are upgraded again",
+                    f"{MACHINES} order services standby", 160),
+    "finish": Kind("the remaining machines are upgraded, and the feature level is raised",
+                   "clock order data services standby", 45),
     "sabotage": Kind("the trial breaks each promise itself", f"{MACHINES} order data services standby"),
 }
-DRAWN = [name for name in KINDS if name not in ("upgrade", "sabotage")]
+DRAWN = [name for name in KINDS if name not in ("upgrade", "finish", "sabotage")]
+# One fault of each list hits the site while it runs two versions. A killed node starts with the new programs, so those
+# faults come last.
+MIXED_FAULTS = (("isolate", "partition", "oneway", "lossy"), ("freeze", "slow", "hang"), ("kill", "crash"))
+# These faults stop a node at once. So they can hit a command that takes only a moment.
+SUDDEN_FAULTS = ("kill", "crash", "freeze", "isolate")
 
 
 class Step(NamedTuple):
@@ -98,6 +105,12 @@ def is_grown(rounds: list[Round]) -> bool:
     return primary
 
 
+def is_mixed(rounds: list[Round]) -> bool:
+    """Says whether the site that serves after these rounds runs two versions."""
+    kinds = {step.kind for steps in rounds for step in steps}
+    return "upgrade" in kinds and "finish" not in kinds
+
+
 def obstacles(names: list[str], before: list[Round]) -> Iterator[str]:
     """Yields the reasons why these steps cannot be the next round."""
     needs = [need for name in names for need in KINDS[name].needs.split()]
@@ -105,6 +118,10 @@ def obstacles(names: list[str], before: list[Round]) -> Iterator[str]:
         yield f"{' and '.join(names)} cannot run at once"
     if "upgrade" in names and before:
         yield "upgrade must be in the first round"
+    if "finish" in names and not is_mixed(before):
+        yield "finish needs an earlier upgrade, and comes only once"
+    if is_mixed(before) and any(name != "finish" and not KINDS[name].is_fault for name in names):
+        yield "only faults may come between upgrade and finish"
     if "shrink" in names and not is_grown(before):
         yield "shrink needs an earlier grow of the same site"
     if {"grow", "cancel", "swap", "repair"} & set(names) and is_grown(before):
@@ -118,10 +135,16 @@ def round_of(names: list[str], dice: random.Random) -> Round:
                  for name in sorted(names, key=lambda name: KINDS[name].is_fault))
 
 
+def draw_upgrade(dice: random.Random) -> list[Round]:
+    rounds = [["upgrade", "bulk"], *([dice.choice(names)] for names in MIXED_FAULTS),
+              ["finish", dice.choice(SUDDEN_FAULTS)]]
+    return [round_of(names, dice) for names in rounds]
+
+
 def draw(seed: int, minutes: float) -> list[Round]:
     """Prefers the kinds that have run least often. A longer schedule begins with the rounds of a shorter one."""
     dice = random.Random(seed)
-    rounds = [round_of(["upgrade", "bulk"], dice)]
+    rounds = draw_upgrade(dice)
     counts = dict.fromkeys(DRAWN, 0)
     while True:
         names: list[str] = []
@@ -130,6 +153,8 @@ def draw(seed: int, minutes: float) -> list[Round]:
             if len(names) < size and not any(obstacles([*names, name], rounds)):
                 names.append(name)
                 counts[name] += 1
+        if "switch" in names and counts["switch"] == 1 and len(names) == 1:  # Each run has a switch with a fault.
+            names.append(dice.choice([*SUDDEN_FAULTS, "standby"]))
         if "switch" in names and is_grown(rounds):  # The other site has to grow before a shrink can have its turn.
             counts["grow"] -= 1
         longer = [*rounds, round_of(names, dice)]
@@ -148,4 +173,6 @@ def parse(seed: int, text: str) -> list[Round]:
         if obstacle := next(obstacles(names, rounds), None):
             raise ValueError(obstacle)
         rounds.append(round_of(names, dice))
+    if is_mixed(rounds):
+        raise ValueError("upgrade needs a later finish")
     return rounds

@@ -92,6 +92,7 @@ class Site:
         self.last_healthy = 0.0
         self.are_invites_old = False
         self.retired: list[Machine] = []  # In this round.
+        self.outdated: list[Machine] = []  # An upgrade has yet to restart them.
 
     @property
     def spare(self) -> Machine:

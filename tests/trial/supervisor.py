@@ -4,12 +4,15 @@ The run is process 1 of its namespace. So it inherits the servers that torc-setu
 """
 
 import os
+import select
 import shlex
 import signal
 import subprocess
 import threading
 import time
+from collections.abc import Callable
 from pathlib import Path
+from typing import Optional
 
 from processes import Failure, wait_until
 
@@ -25,18 +28,25 @@ class Supervisor:
         self.names: dict[int, str] = {}  # By process id.
         self.asked: dict[int, int] = {}  # The exit status that a process should get.
 
-    def run(self, command: list[str]) -> str:
-        """Returns the output of a command that must succeed, and appends all that it printed to commands.log."""
+    def run(self, command: list[str], on_warning: Optional[Callable[[], None]] = None) -> str:
+        """Returns the output of a command that must succeed, and appends all that it printed to commands.log.
+
+        Calls `on_warning` when the command first prints to stderr, or else when it exits."""
         began = time.time()
         # Linux divides the CPUs among sessions first. In the run's session, busy clients would starve the command.
-        done = subprocess.run(["timeout", "-k", "5", str(COMMAND_SECONDS_MAX), *command], stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, errors="replace", start_new_session=True)
+        with subprocess.Popen(["timeout", "-k", "5", str(COMMAND_SECONDS_MAX), *command], stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace",
+                              start_new_session=True) as done:
+            if on_warning:
+                select.select([done.stderr], [], [])
+                on_warning()
+            output, errors = done.communicate()
         head = f"{shlex.join(command)}: exit status {done.returncode} after {time.time() - began:.1f} s"
         with self.lock, open(self.folder / "commands.log", "a", encoding="utf-8") as log:
-            log.write(f"{time.strftime('%TZ', time.gmtime(began))} $ {head}\n{done.stdout}{done.stderr}\n")
+            log.write(f"{time.strftime('%TZ', time.gmtime(began))} $ {head}\n{output}{errors}\n")
         if done.returncode != 0:
-            raise Failure(f"{head}\n{done.stdout[-600:]}{done.stderr[-1000:]}")
-        return done.stdout
+            raise Failure(f"{head}\n{output[-600:]}{errors[-1000:]}")
+        return output
 
     def start(self, name: str, command: list[str]) -> None:
         log = (os.POSIX_SPAWN_OPEN, 1, f"{self.folder}/{name}.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)

@@ -4,22 +4,28 @@ import functools
 import json
 import random
 import re
+import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 from processes import Failure, wait_until
 
 from tests.cluster.lib import workload
-from tests.trial import bounds, catalog, programs
-from tests.trial.clients import patiently
-from tests.trial.record import Keys
+from tests.trial import bounds, catalog, faults, programs
+from tests.trial.clients import patiently, serves
+from tests.trial.record import Cutover, Keys
 from tests.trial.schedule import FAULT_SECONDS, Step
 from tests.trial.sites import Machine, Site, World
 
 RESTORE_DATABASE, RESTORE_AGE_SECONDS_MAX = 9, 180
 BANK_PATTERNS = ("account:*", "ledger:*", "job:*", "queue", "finished")
 # A fault beside an order may block the order until the site has recovered.
-PATIENCE = ("--timeout", FAULT_SECONDS[1] + bounds.RECOVERY_SECONDS)
+PATIENCE_SECONDS = FAULT_SECONDS[1] + bounds.RECOVERY_SECONDS
+PATIENCE = ("--timeout", PATIENCE_SECONDS)
+REPEAT_SECONDS = 2
+# After its warning, each command takes longer than this. So a fault that begins within this time hits the command.
+LEVEL_DELAY_SECONDS, SWITCH_DELAY_SECONDS = 0.02, 1
 
 
 # ---- Machines ----
@@ -88,29 +94,15 @@ def cancel(world: World, step: Step) -> Iterator[None]:
 # ---- Restarts ----
 
 
-def restart_machines(site: Site) -> None:
-    for machine in site.machines:
-        site.admin("ok-to-stop", machine.address, "--wait", "--reserve")
+def restart_machines(machines: list[Machine]) -> None:
+    for machine in machines:
+        machine.site.admin("ok-to-stop", machine.address, "--wait", "--reserve")
         machine.end_processes("restart", "--yes")  # A fault may have begun since the check.
 
 
 def restart(world: World, _: Step) -> Iterator[None]:
     yield
-    restart_machines(world.primary)
-
-
-def upgrade(world: World, _: Step) -> Iterator[None]:
-    def upgrade_site(site: Site) -> None:
-        for version in "new", "old", "new":  # The way back is open until the level is raised.
-            programs.install(world.scratch / version, site.bin)
-            restart_machines(site)
-            world.supervisor.stop(site.service)
-            site.start_service()
-        site.admin("upgrade", "--yes")
-
-    upgrade_site(world.standby)
-    yield
-    upgrade_site(world.primary)
+    restart_machines(world.primary.machines)
 
 
 def rotate(world: World, _: Step) -> Iterator[None]:
@@ -163,18 +155,86 @@ def time_text(seconds: float) -> str:
     return time.strftime("%FT%T", time.gmtime(seconds)) + f".{int(seconds % 1 * 1000):03}Z"
 
 
-def switch(world: World, _: Step) -> Iterator[None]:
+# ---- Upgrades and switches ----
+
+
+def cut_over(world: World, step: Step, command: list[str], delay_seconds: float) -> Generator[None, None, Cutover]:
+    """Yields while the command runs, at a random moment soon after its warning. torc-admin prints that warning after
+    its checks, just before its first change. Repeats a command that fails, as the manual says."""
+    failures: list[str] = []
+    has_warned = threading.Event()
+
+    def repeat() -> float:
+        deadline = time.time() + PATIENCE_SECONDS
+        while True:
+            try:
+                world.supervisor.run(command, has_warned.set)
+                return time.time()
+            except Failure as error:
+                if time.time() > deadline:
+                    raise
+                failures.append(str(error))
+                time.sleep(REPEAT_SECONDS)
+
+    with ThreadPoolExecutor(1) as pool:
+        ended = pool.submit(repeat)
+        ended.add_done_callback(lambda _: has_warned.set())
+        has_warned.wait()
+        began = time.time()
+        time.sleep(random.Random(step.seed).uniform(0, delay_seconds))
+        yield
+        return Cutover(began, ended.result(), step.kind, failures, [])
+
+
+def restart_service(site: Site) -> None:
+    site.world.supervisor.stop(site.service)
+    site.start_service()
+
+
+def upgrade(world: World, step: Step) -> Iterator[None]:
+    """Leaves the primary site with one or two upgraded machines, so that the next faults hit two versions."""
+    def change_versions(site: Site, *versions: str) -> None:
+        for version in versions:  # The way back is open until the level is raised.
+            programs.install(world.scratch / version, site.bin)
+            restart_machines(site.machines)
+            restart_service(site)
+
+    change_versions(world.standby, "new", "old", "new")
+    world.standby.admin("upgrade", "--yes")
     yield
+    site, dice = world.primary, random.Random(step.seed)
+    change_versions(site, "new", "old")
+    programs.install(world.scratch / "new", site.bin)
+    upgraded = dice.sample(site.machines, dice.randint(1, len(site.machines) - 1))
+    restart_machines(upgraded)
+    site.outdated = [one for one in site.machines if one not in upgraded]
+
+
+def finish(world: World, step: Step) -> Iterator[None]:
+    site = world.primary
+    restart_machines(site.outdated)
+    restart_service(site)
+    began = time.time()  # The fault must not begin while the last machine is still catching up.
+    wait_until(lambda: site.last_healthy > began, "the site is healthy")
+    faults.make_leader(site.machine(step.zone))
+    command = site.command("upgrade", "--yes", "--profile", site.profile)
+    world.record.add((yield from cut_over(world, step, command, LEVEL_DELAY_SECONDS)))
+
+
+def switch(world: World, step: Step) -> Iterator[None]:
     services = [site.service for site in world.sites]
     for name in services:
         world.supervisor.expect_exit(name)
     archive = world.archive.with_name(str(int(world.archive.name) + 1))
-    world.supervisor.run(world.primary.command("standby", "switch", "--from", world.primary.profile, "--to",
-                                               world.standby.profile, "--new-archive", archive, "--yes"))
+    command = world.primary.command("standby", "switch", "--from", world.primary.profile, "--to", world.standby.profile,
+                                    "--new-archive", archive, "--yes")
+    done = yield from cut_over(world, step, command, SWITCH_DELAY_SECONDS)
     world.primary, world.standby, world.archive = world.standby, world.primary, archive
+    world.record.add(done._replace(open_routers=[one.host for one in world.standby.machines if serves(one)]))
     for name in services:
         world.supervisor.await_exit(name)
     world.start_services()
 
 
-ALL = {one.__name__: one for one in (grow, shrink, cancel, restart, upgrade, rotate, bulk, undelete, restore, switch)}
+ALL = {one.__name__: one for one in (grow, shrink, cancel, restart, rotate, bulk, undelete, restore, upgrade, finish,
+                                     switch)}

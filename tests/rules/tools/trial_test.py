@@ -16,9 +16,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
 from tests.cluster.lib.workload import ACCOUNTS, BALANCE  # noqa: E402
 from tests.trial import ROOT, bounds, checks, faults, main, programs, schedule, work, zones  # noqa: E402
-from tests.trial.record import (Audit, Began, Calm, Catalog, Ended, Exit, Keys, Operation, Outage, Record,  # noqa: E402
-                                Recovery, Session, Stall, Status, StepDone, Subscription, Transaction, Trouble, Usage,
-                                Writer, Writes, ZoneLoss)
+from tests.trial.record import (Audit, Began, Calm, Catalog, Cutover, Ended, Exit, Keys, Operation,  # noqa: E402
+                                Outage, Record, Recovery, Session, Stall, Status, StepDone, Subscription, Transaction,
+                                Trouble, Usage, Writer, Writes, ZoneLoss)
 
 PAUSES = {bounds.NO_FAULT: 0.1, bounds.KILLED: 0.4, bounds.SWITCH: 3}
 
@@ -51,6 +51,7 @@ GOOD = [
     Transaction(3, 4, [], {}, 0), Subscription(2, 5, 1, False, [(0, 4)]),
     StepDone(10, 20, "kill", "a kill"), Exit(10, "node", -9, -9), Recovery(20, 23), status(22, "healthy"),
     Operation(10, 11.3, "write", 1, ["CONNECTION closed"]),
+    Cutover(9, 12, "switch", ["a shard has no leader"], []),
     ZoneLoss(110, 130, 1, [2]), *(Operation(120, 120.1, kind, 2, []) for kind in checks.PROBES),
     Calm(200, 400), Usage(5, "east", {"lag of the history, s": 1}),
     *(one._replace(owner="router") for one in usage("descriptors", lambda _: 9)), Ended(401),
@@ -61,22 +62,23 @@ class Schedule(unittest.TestCase):
     def test_a_seed_gives_one_schedule(self):
         self.assertEqual(schedule.draw(1, 40), schedule.draw(1, 40))
         self.assertNotEqual(schedule.draw(1, 40), schedule.draw(2, 40))
-        short = schedule.draw(1, 6.7)
+        short = schedule.draw(1, 7.5)
         self.assertEqual(short, schedule.draw(1, 40)[:len(short)])
         self.assertEqual([step[:4] for steps in short[1:] for step in steps], [
-            ("grow", 1, 3, 30), ("slow", 1, 3, 19), ("kill", 3, 2, 13), ("lossy", 3, 2, 22), ("clock", 3, 1, 20),
-            ("full", 3, 1, 20)])
+            ("partition", 2, 3, 24), ("hang", 1, 2, 12), ("kill", 2, 3, 21), ("finish", 1, 2, 45),
+            ("freeze", 1, 2, 23)])
 
     def test_two_zones_stay_untouched(self):
         """The lists are independent of the schedule's own table: a new kind counts as a fault of its zone."""
-        harmless = {"bulk", "undelete", "restore", "services", "grow", "shrink", "cancel"}
+        harmless = {"bulk", "undelete", "restore", "services", "grow", "shrink", "cancel", "switch"}
+        harmless.add("finish")  # Its restarts are over before the fault of its round begins.
         for seed in range(100):
             for steps in schedule.draw(seed, 40):
                 primary, standby = [], []
                 for step in (one for one in steps if one.kind not in harmless):
-                    zone = step.kind if step.kind in ("restart", "rotate", "upgrade", "switch") else step.zone
+                    zone = step.kind if step.kind in ("restart", "rotate", "upgrade") else step.zone
                     primary += [zone] * (step.kind != "standby")
-                    standby += [zone] * (step.kind in ("standby", "upgrade", "switch"))
+                    standby += [zone] * (step.kind in ("standby", "upgrade"))
                 self.assertLessEqual(max(len(set(primary)), len(set(standby))), 1, steps)
 
     def test_a_default_run_has_every_step_and_pairs(self):
@@ -86,11 +88,18 @@ class Schedule(unittest.TestCase):
             self.assertEqual({step.kind for steps in rounds for step in steps}, set(schedule.KINDS) - {"sabotage"})
             self.assertEqual({len(steps) for steps in rounds[1:]}, {1, 2})
 
+    def test_a_default_run_has_faults_during_the_upgrade_and_during_a_switch(self):
+        for seed in range(30):
+            rounds = [[step.kind for step in steps] for steps in schedule.draw(seed, main.MINUTES)]
+            self.assertEqual([names[0] for names in rounds].index("finish"), 4)
+            for name in "finish", "switch":
+                self.assertTrue(any(names[0] == name and names[-1] in faults.ALL for names in rounds), (seed, name))
+
     def test_chosen_steps_keep_the_rules(self):
         rounds = schedule.parse(1, "kill+grow,shrink")
         self.assertEqual([[step.kind for step in steps] for steps in rounds], [["grow", "kill"], ["shrink"]])
         for text in "kill+restart", "kill+slow+clock", "grow,grow", "grow,switch,shrink", "kill,upgrade", "kil", "", \
-                "swap+kill", "grow,repair":
+                "swap+kill", "grow,repair", "upgrade,kill", "finish", "upgrade,grow,finish", "upgrade+kill,finish":
             with self.subTest(text), self.assertRaises(ValueError):
                 schedule.parse(1, text)
 
@@ -226,6 +235,13 @@ class Checks(unittest.TestCase):
         missed = Record([ZoneLoss(140, 160, 1, [])])
         self.assertEqual(checks.check_zones(missed, PAUSES).word, "not judged")
 
+    def test_a_cutover(self):
+        self.expect("", Cutover(30, 32, "switch", [], []))
+        self.expect("cutovers", Cutover(30, 32, "switch", [], [2]))
+        self.expect("cutovers", Cutover(30, 32, "finish", ["a node does not answer"], []))
+        missed = Record([Cutover(8, 9, "switch", [], []), StepDone(10, 20, "kill", "a kill")])
+        self.assertEqual(checks.check_cutovers(missed).word, "not judged")
+
     def test_an_old_point(self):
         def lag(at, seconds, part="history"):
             return Usage(at, "east", {f"lag of the {part}, s": seconds})
@@ -248,7 +264,7 @@ class Checks(unittest.TestCase):
     def test_a_failed_or_unfinished_run(self):
         self.expect("steps", Trouble(5, "grow has failed"))
         interrupted = Record([Recovery(0, 1), Operation(2, 9, "write", 1, [])])
-        self.assertEqual([one.word for one in checks.judge(interrupted, PAUSES)], ["not judged"] * 10 + ["FAILED"])
+        self.assertEqual([one.word for one in checks.judge(interrupted, PAUSES)], ["not judged"] * 11 + ["FAILED"])
 
     def test_the_manual_has_the_bounds_and_the_old_version(self):
         self.assertLessEqual(set(bounds.ROWS), set(schedule.KINDS))

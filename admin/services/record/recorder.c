@@ -570,11 +570,13 @@ const struct admin_history_state *admin_recorder_state(const struct admin_record
     return &recorder->state;
 }
 
-const struct admin_history_state *admin_recorder_unstored(const struct admin_recorder *recorder)
+void admin_recorder_note_unstored(const struct admin_recorder *recorder,
+                                  struct admin_history_state *unstored)
 {
     TORC_ASSERT(recorder->context.status.end == ADMIN_RECORDER_OVERTAKEN);
     TORC_ASSERT(recorder->stage == COMMITS);
-    return &recorder->after;
+    if (!admin_recorder_point_replaces(&recorder->after, unstored))
+        admin_history_state_copy(unstored, &recorder->after);
 }
 
 /* Each change of a key lengthens a journal, and within one lineage no journal gets shorter. */

@@ -132,8 +132,10 @@ const struct admin_recorder_status *admin_recorder_status(const struct admin_rec
 const struct admin_history_state *admin_recorder_state(const struct admin_recorder *recorder);
 const struct cluster_map *admin_recorder_map(const struct admin_recorder *recorder);
 
-/* Only after ADMIN_RECORDER_OVERTAKEN: the state of the point that this recorder could not store. */
-const struct admin_history_state *admin_recorder_unstored(const struct admin_recorder *recorder);
+/* Only after ADMIN_RECORDER_OVERTAKEN: sets `unstored` to the state of the point that this recorder could not store. An
+ * earlier state with the same keys and users stays, since a rival's newest point is often older than the last try. */
+void admin_recorder_note_unstored(const struct admin_recorder *recorder,
+                                  struct admin_history_state *unstored);
 /* Whether another recorder's point has the same keys and users as that one, whose state may be empty. No
  * transaction may have been under way at the unstored point, as in a closed cluster. */
 bool admin_recorder_point_replaces(const struct admin_history_state *stored,

@@ -368,7 +368,7 @@ static struct admin_recorder_status recorder_run(struct service *service)
     cluster_map_copy(&service->map, admin_recorder_map(recorder));
     admin_history_state_copy(&service->state, admin_recorder_state(recorder));
     if (status.end == ADMIN_RECORDER_OVERTAKEN && service->order->ret_single != NULL)
-        admin_history_state_copy(&service->unstored, admin_recorder_unstored(recorder));
+        admin_recorder_note_unstored(recorder, &service->unstored);
     admin_recorder_free(recorder);
     return status;
 }

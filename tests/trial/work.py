@@ -25,7 +25,7 @@ PATIENCE_SECONDS = FAULT_SECONDS[1] + bounds.RECOVERY_SECONDS
 PATIENCE = ("--timeout", PATIENCE_SECONDS)
 REPEAT_SECONDS = 2
 # After its warning, each command takes longer than this. So a fault that begins within this time hits the command.
-LEVEL_DELAY_SECONDS, SWITCH_DELAY_SECONDS = 0.02, 1
+LEVEL_DELAY_SECONDS, SWITCH_DELAY_SECONDS = 0.02, 0.6
 
 
 # ---- Machines ----

@@ -119,6 +119,7 @@ cc_library(
         "jobs/walks.c",
         "ledger.c",
         "library.c",
+        "lost_disks.c",
         "map.c",
         "messages/messages.c",
         "messages/record.c",
@@ -186,6 +187,7 @@ cc_library(
         "jobs/orders.h",
         "keys.h",
         "ledger.h",
+        "lost_disks.h",
         "messages/messages.h",
         "messages/record.h",
         "moves.h",
@@ -446,6 +448,21 @@ sh_test(
     ]
 ]
 
+# A second node loses its data after the replicas of the first are rebuilt. A batch fails if that never happens.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--lost-disks --consensus mixed --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("lost_disks_test", "1..8", []),
+        ("lost_disks_long_test", "1..200", ["long"]),
+    ]
+]
+
 # The cluster grows, shrinks and replaces machines by itself.
 [
     sh_test(
@@ -591,12 +608,14 @@ sh_test(
         name = name,
         size = size,
         srcs = [":sim"],
-        args = ["--overload --consensus mixed --seeds " + seeds],
+        args = ["--overload --consensus mixed " + options],
         tags = ["harness"] + tags,
     )
-    for name, size, seeds, tags in [
-        ("overload_test", "medium", "1..9", []),
-        ("overload_long_test", "large", "1..60", ["long"]),
+    for name, size, options, tags in [
+        ("overload_test", "medium", "--seeds 1..9", []),
+        ("overload_long_test", "large", "--seeds 1..60", ["long"]),
+        ("overload_faults_test", "medium", "--random-faults --seeds 1..2", []),
+        ("overload_faults_long_test", "large", "--random-faults --seeds 1..30", ["long"]),
     ]
 ]
 

@@ -46,6 +46,8 @@ static const char help[] =
     "  --old-logs            the disks come from an old release; goes only with --collections\n"
     "  --bandwidth           large values on slow links; goes with no other scenario\n"
     "  --overload            more writes than the disks take; goes with no other scenario\n"
+    "  --random-faults       with --overload: random faults happen while the writers flood\n"
+    "  --lost-disks          a second disk is lost after a rebuild; goes with no other scenario\n"
     "  --orders              grow, shrink and replace; goes with no other scenario\n"
     "  --partial             one lasting fault of a link or disk; goes with no other scenario\n"
     "smaller runs\n"
@@ -122,6 +124,8 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--history", AT(narrowing.history), 0, 0},
                                       {"--bandwidth", AT(narrowing.bandwidth), 0, 0},
                                       {"--overload", AT(narrowing.overload), 0, 0},
+                                      {"--random-faults", AT(narrowing.random_faults), 0, 0},
+                                      {"--lost-disks", AT(narrowing.lost_disks), 0, 0},
                                       {"--orders", AT(narrowing.orders), 0, 0},
                                       {"--old-logs", AT(narrowing.old_logs), 0, 0},
                                       {"--partial", AT(narrowing.partial), 0, 0},
@@ -241,10 +245,15 @@ static void check(const struct sim_arguments *arguments)
     if (n->bandwidth && (n->zones || n->recover || n->collections || n->caches || n->rounds ||
                          n->long_transactions || n->history))
         refuse("--bandwidth goes with no other scenario: give one of them");
-    if (n->overload &&
-        (n->zones || n->recover || n->collections || n->caches || n->bandwidth || n->rounds ||
-         n->long_transactions || n->history || n->confirm || n->faults != 0))
-        refuse("--overload goes with no other scenario, and with no faults");
+    if (n->overload && (n->zones || n->recover || n->collections || n->caches || n->bandwidth ||
+                        n->rounds || n->long_transactions || n->history || n->confirm))
+        refuse("--overload goes with no other scenario");
+    if (n->random_faults && !n->overload)
+        refuse("--random-faults needs --overload");
+    if (n->overload && !n->random_faults && n->faults != 0)
+        refuse("--overload has faults only with --random-faults");
+    if (n->overload && (n->faults & ~OVERLOAD_FAULTS) != 0)
+        refuse("--overload has no faults that last beyond their phase, such as a damaged disk");
     if (n->old_logs &&
         (n->zones || n->recover || n->bitmaps || n->caches || n->bandwidth || n->overload ||
          n->long_transactions || n->history || n->confirm || n->three_phase))
@@ -265,6 +274,10 @@ static void check(const struct sim_arguments *arguments)
     if (n->orders && (sim_narrowing_any(&rest) || arguments->shrink))
         refuse("--orders chooses its cluster and its faults: only --seconds, --clients and "
                "--operations make it smaller");
+    rest.lost_disks = rest.faults_given = false;
+    rest.groups = rest.routers = 0;
+    if (n->lost_disks && sim_narrowing_any(&rest))
+        refuse("--lost-disks goes with no other scenario, and chooses its nodes and replicas");
     if (n->bandwidth && n->routers == 1)
         refuse("--bandwidth needs two routers: the second one writes the large values");
     if (arguments->shrink && !arguments->one)

@@ -367,7 +367,7 @@ static int conclude(const struct sim_arguments *arguments, const struct sim_tall
     struct sim_narrowing others = arguments->narrowing;
     /* The table has rows for such batches. */
     others.recover = others.collections = others.long_transactions = others.caches = false;
-    others.history = others.orders = others.old_logs = others.messages = false;
+    others.history = others.orders = others.old_logs = others.messages = others.lost_disks = false;
     if (!sim_narrowing_any(&others) && sim_tally_missing(tally, missing, sizeof(missing)) > 0) {
         fprintf(stderr, "FAILED: never happened in %llu seeds:%s\n",
                 (unsigned long long)tally->seeds, missing);

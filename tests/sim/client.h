@@ -111,7 +111,7 @@ void library_ask(struct sim *sim, struct libtorc_client *library, struct sim_tas
 void library_hear(struct sim *sim, struct libtorc_client *library);
 /* The program closes its client, and learns the outcome of each call. */
 void library_close(struct sim *sim, struct libtorc_client *library);
-void library_free(struct libtorc_client *library);
+void library_free(struct sim *sim, struct libtorc_client *library);
 
 /* recorder.c */
 void recorder_begin(struct sim *sim, struct sim_task *task);

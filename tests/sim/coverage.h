@@ -35,6 +35,7 @@ enum sim_need {
         4096, /* The same for batches with --rounds and no other scenario, from 40 seeds on. */
     SIM_HOT_KEYS = 8192,     /* The same for batches with --hot-keys, from 40 seeds on. */
     SIM_OF_MESSAGES = 16384, /* The same for batches with --messages. */
+    SIM_LOST_DISKS = 32768,  /* The same for batches with --lost-disks, from 8 seeds on. */
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -215,6 +216,9 @@ enum sim_need {
     SIM_REPAIR_DEATHS_LIST(X, clearing, SIM_BATCH)                                                 \
     SIM_REPAIR_DEATHS_LIST(X, pulling, true)                                                       \
     SIM_REPAIR_DEATHS_LIST(X, flushing, true)                                                      \
+    X(lost_disk_runs, SIM_LOST_DISKS)                                                              \
+    X(second_losses, SIM_LOST_DISKS) /* A node lost a voter after another node's were rebuilt. */  \
+    X(second_nodes_lost, SIM_LOST_DISKS) /* It lost its whole disk. */                             \
     /* Recoveries from a lost majority. */                                                         \
     X(losses, SIM_RECOVER)                                                                         \
     X(lost_in_move, SIM_RECOVER) /* The group was taking a copy of a vnode. */                     \

@@ -25,11 +25,14 @@ bool faults_may_forget(struct sim *sim, struct sim_host *host)
     /* After the loss of a majority, a group may have only one replica. */
     if (host->identity != SIM_GENUINE || sim->recovery.lost_us != 0)
         return false;
+    if (sim->options.narrowing.lost_disks && !lost_disks_can_spare(sim, host))
+        return false;
     for (uint32_t i = 0; i < sim->options.nodes; i++)
         doomed += sim->hosts[i].may_forget;
     if (!host->may_forget && doomed >= (sim->options.replicas - 1) / 2)
         return false;
     host->may_forget = true;
+    sim->lost_disks.harmed_life[host->index] = host->life;
     return true;
 }
 
@@ -201,7 +204,7 @@ static uint64_t find_entry_bit(const struct sim *sim, const struct sim_host *hos
 
 /* Most bits of a log hide a record's header, which ends the node. This one leaves a replica that runs on, and must
  * not vote. */
-static void flip_entry(struct sim *sim, struct sim_host *host)
+void fault_rot_entry(struct sim *sim, struct sim_host *host)
 {
     struct store_log_stats stats;
     store_log_stats(host->log, &stats);
@@ -220,7 +223,7 @@ void fault_rot(struct sim *sim)
     if (host == NULL)
         return;
     if (sim->options.narrowing.confirm) {
-        flip_entry(sim, host);
+        fault_rot_entry(sim, host);
         return;
     }
     if (sim_chance(sim, 850)) {

@@ -175,6 +175,8 @@ static void add_group(struct sim *sim, const struct cluster_map *map)
     Torc__Wire__AddGroup change = TORC__WIRE__ADD_GROUP__INIT;
     if (map->next_group >= SIM_PLAIN_GROUPS_MAX)
         return; /* Also after a recovery, whose ids are too large for the simulator's tables. */
+    if (sim->options.narrowing.lost_disks)
+        return; /* The order may arrive late, and two of its nodes may be lost by then. */
     for (uint32_t i = 0; i < sim->options.replicas; i++)
         nodes[i] = map->nodes[(map->next_group + i) % map->node_count].id;
     change.id = map->next_group;

@@ -3,7 +3,7 @@
  * good, and crash at the steps of all that.
  *
  * The cluster begins with three of five nodes. One node may leave and one may be lost, so three are
- * always left.
+ * always left. With --lost-disks two may be lost, so no living node leaves.
  */
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
@@ -30,6 +30,8 @@ uint32_t repairs_first_nodes(const struct sim *sim)
 
 bool repairs_may_leave(const struct sim *sim, const struct sim_host *host)
 {
+    if (sim->options.narrowing.lost_disks)
+        return host->lost;
     return repairs_are_wanted(sim) && host->index == sim->options.seed % sim->options.nodes;
 }
 
@@ -87,6 +89,16 @@ void repairs_set_state(struct sim *sim, uint32_t node, enum cluster_node_state s
     map_change(sim, &place);
 }
 
+static void set_any_state(struct sim *sim)
+{
+    for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        if (repairs_may_leave(sim, host))
+            repairs_set_state(
+                sim, host->id,
+                (enum cluster_node_state)sim_draw(sim, CLUSTER_NODE_ACTIVE, CLUSTER_NODE_REMOVED));
+    }
+}
+
 void repairs_replace(struct sim *sim, uint32_t group, uint64_t replica, uint32_t node)
 {
     Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
@@ -113,6 +125,8 @@ static void replace_replica(struct sim *sim, const struct cluster_map *map)
     if (old.node == node &&
         (messages_are_planned(sim) || !faults_may_forget(sim, &sim->hosts[node - 1])))
         return;
+    if (old.node == node)
+        sim->lost_disks.rebuilt[node - 1][group->id] = old.id;
     repairs_replace(sim, group->id, old.id, node);
 }
 
@@ -156,9 +170,7 @@ void repairs_continue(struct sim *sim)
         if (kind < 4)
             add_node(sim, map);
         else if (kind < 6)
-            repairs_set_state(
-                sim, 1 + (uint32_t)(sim->options.seed % sim->options.nodes),
-                (enum cluster_node_state)sim_draw(sim, CLUSTER_NODE_ACTIVE, CLUSTER_NODE_REMOVED));
+            set_any_state(sim);
         else if (kind < 9)
             stop_node(sim, kind == 6);
         else if (kind == 9)

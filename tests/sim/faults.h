@@ -31,7 +31,8 @@ void faults_start_late(struct sim *sim, struct sim_host *host);
 
 /* fault_disks.c */
 /* Asks whether a node's disk may lose something that it called durable. Only a minority of each
- * group's voters ever may. If it returns true, the node belongs to that minority from now on. */
+ * group's voters ever may. If it returns true, the node belongs to that minority from now on. Only
+ * lost_disks.c takes a node out of it again. */
 bool faults_may_forget(struct sim *sim, struct sim_host *host);
 /* Counts a disk fault that was planned, if it has happened. */
 void faults_note_disk(struct sim *sim, struct sim_host *host);
@@ -131,6 +132,7 @@ void fault_late_transfers(struct sim *sim);
 void fault_usurpers(struct sim *sim);
 
 void fault_rot(struct sim *sim);
+void fault_rot_entry(struct sim *sim, struct sim_host *host);
 void fault_state_rot(struct sim *sim);
 void fault_misdirected(struct sim *sim);
 void fault_lost_writes(struct sim *sim);

@@ -92,7 +92,7 @@ void library_close(struct sim *sim, struct libtorc_client *library)
     sim->coverage->libraries_closed++;
     for (struct libtorc_call *call; (call = libtorc_client_done(library)) != NULL;) {
         struct sim_task *task = call->context;
-        if (messages_hear(sim, call)) {
+        if (load_hear(sim, call) || messages_hear(sim, call)) {
             libtorc_call_free(call);
             continue;
         }
@@ -108,10 +108,12 @@ void library_close(struct sim *sim, struct libtorc_client *library)
 }
 
 /* The program dies, so nobody learns how its calls end. */
-void library_free(struct libtorc_client *library)
+void library_free(struct sim *sim, struct libtorc_client *library)
 {
     libtorc_client_close(library);
-    for (struct libtorc_call *call; (call = libtorc_client_done(library)) != NULL;)
+    for (struct libtorc_call *call; (call = libtorc_client_done(library)) != NULL;) {
+        load_abandon(sim, call);
         libtorc_call_free(call);
+    }
     libtorc_client_free(library);
 }

@@ -28,7 +28,7 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
            n->three_phase || n->zones || n->recover || n->collections || n->long_transactions ||
            n->rounds || n->hot_keys || n->caches || n->bandwidth || n->confirm || n->history ||
-           n->overload || n->partial || n->orders || n->old_logs || n->messages;
+           n->overload || n->partial || n->orders || n->old_logs || n->messages || n->lost_disks;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -44,6 +44,8 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         sim_options_draw_repairs(options, true /* always */);
     if (narrowing->recover)
         sim_options_draw_recovery(options);
+    if (narrowing->lost_disks)
+        sim_options_draw_lost_disks(options);
     if (narrowing->collections)
         sim_options_draw_collections(options);
     if (narrowing->bitmaps)
@@ -126,6 +128,10 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --bandwidth");
     if (narrowing->overload)
         fprintf(out, " --overload");
+    if (narrowing->random_faults)
+        fprintf(out, " --random-faults");
+    if (narrowing->lost_disks)
+        fprintf(out, " --lost-disks");
     if (narrowing->partial)
         fprintf(out, " --partial");
     if (narrowing->orders)

@@ -25,6 +25,8 @@ struct sim_narrowing { /* 0: as drawn. */
     bool bandwidth;         /* See bandwidth.h. */
     bool overload;          /* See overload/run.h. */
     bool orders;            /* See resize/README.md. */
+    bool random_faults;     /* With `overload`. */
+    bool lost_disks;        /* See lost_disks.h. */
     bool partial;           /* See partial/run.h. */
     bool confirm;           /* See sim_options_draw_confirm. */
     bool history;           /* See recording.h. */

@@ -56,7 +56,7 @@ void moves_order_any(struct sim *sim);
 /* fault_repairs.c: `node` and `replica`, and crashes at the steps of these changes. */
 bool repairs_are_wanted(const struct sim *sim);
 uint32_t repairs_first_nodes(const struct sim *sim); /* So many are in the first map. */
-/* Returns true for the one living node that the operator drains and removes. */
+/* Returns true for a node that the operator drains and removes. */
 bool repairs_may_leave(const struct sim *sim, const struct sim_host *host);
 void repairs_add_node(struct sim *sim, struct sim_host *host, uint32_t replaces);
 void repairs_set_state(struct sim *sim, uint32_t node, enum cluster_node_state state);

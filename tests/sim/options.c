@@ -260,6 +260,15 @@ void sim_options_draw_orders(struct sim_options *options)
             600000; /* No repair helps an order that waits for a dead node. */
 }
 
+void sim_options_draw_lost_disks(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x6C6F7374));
+    sim_options_draw_repairs(options, true /* always */);
+    options->chaos_us = draw(&drawn, 1000000, 6000000); /* After the second loss. */
+    options->node.replace_after_ms = draw(&drawn, 1000, 3000);
+    options->sector_size = 128; /* Then most entries fill a block: see fault_rot_entry. */
+}
+
 void sim_options_draw_collections(struct sim_options *options)
 {
     enum { TINY_PAGES_WORK_MAX = 2 << 20 }; /* Up to this limit, shards make pages of 128 bytes. */
@@ -352,7 +361,7 @@ void sim_options_draw_confirm(struct sim_options *options)
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
         options->faults |= UINT64_C(1) << kinds[i];
     options->weights[kinds[options->seed % 3]] = OFTEN;
-    options->sector_size = 128; /* Then most entries fill a block: see flip_entry. */
+    options->sector_size = 128; /* Then most entries fill a block: see fault_rot_entry. */
     while (options->chaos_us > COLLECTIONS_CHAOS_US_MAX)
         options->chaos_us /= 2;
 }

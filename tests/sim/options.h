@@ -123,6 +123,8 @@ void sim_options_draw_repairs(struct sim_options *options, bool always);
 void sim_options_draw_recovery(struct sim_options *options);
 /* The same for --orders. */
 void sim_options_draw_orders(struct sim_options *options);
+/* The same for --lost-disks. */
+void sim_options_draw_lost_disks(struct sim_options *options);
 /* The same for --collections. */
 void sim_options_draw_collections(struct sim_options *options);
 void sim_options_draw_bitmaps(struct sim_options *options);

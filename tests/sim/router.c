@@ -13,6 +13,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/forwarded.h"
 #include "tests/sim/jobs/jobs.h"
+#include "tests/sim/overload/load.h"
 #include "tests/sim/partial/canaries.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
@@ -209,7 +210,7 @@ static void free_cores(struct sim *sim, struct sim_router *router)
     counters_router(sim, router);
     router_free(router->whole);
     if (router->library != NULL)
-        library_free(router->library);
+        library_free(sim, router->library);
     else
         router_courier_free(router->courier);
     router->library = NULL;
@@ -247,6 +248,7 @@ void sim_router_kill(struct sim *sim, struct sim_router *router)
         connections_router_died(sim, router);
     else
         abandon_tasks(sim, router);
+    load_close(sim, router, ROUTER_UNKNOWN);
     free_cores(sim, router);
     sim_router_start(sim, router->index);
 }

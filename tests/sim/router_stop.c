@@ -67,5 +67,6 @@ void router_stop_exit_when_drained(struct sim *sim, struct sim_router *router)
         return;
     sim->coverage->router_stops++;
     connections_router_drained(sim, router);
+    load_close(sim, router, ROUTER_NOTHING_DONE);
     sim_router_kill(sim, router);
 }

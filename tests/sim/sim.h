@@ -20,6 +20,7 @@
  *   access.h   the access record              settings.h  settings that change at run time
  *   indexes.h  the indexes of names           old_logs/   disks of an old release
  *   rounds/    rounds of pipelines            messages/   publishers and subscribers
+ *   lost_disks.h a second loss after a rebuild
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -39,6 +40,7 @@
 #include "tests/sim/coverage.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/host.h"
+#include "tests/sim/lost_disks.h"
 #include "tests/sim/moves.h"
 #include "tests/sim/old_logs/old_logs.h"
 #include "tests/sim/partial/fault.h"
@@ -112,8 +114,8 @@ struct sim {
     struct wire_arena *arena; /* Decoded messages. */
 
     /* Faults. */
-    uint64_t happened;          /* Bits of enum sim_fault, in this run. */
-    uint64_t quiet_until_us;    /* No faults until then. */
+    uint64_t happened;       /* Bits of enum sim_fault, in this run. */
+    uint64_t quiet_until_us; /* No faults until then. BASE_NEVER also ends those of the stores. */
     uint64_t overload_until_us; /* Clients send without pauses. */
     struct {                    /* No faults at two nodes and between them, until until_us. */
         uint32_t host, witness;
@@ -129,6 +131,7 @@ struct sim {
         bool restarted;
     } usurped;
     struct partial_fault partial;
+    struct sim_lost_disks lost_disks;
 
     /* Clients. */
     struct sim_caches *caches;     /* NULL without --caches. */

@@ -3,7 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TALLY_COLLECTIONS_SEEDS = 40, TALLY_SMOKE_SEEDS = 200, TALLY_BATCH_SEEDS = 1000 };
+enum {
+    TALLY_LOST_DISKS_SEEDS = 8,
+    TALLY_COLLECTIONS_SEEDS = 40,
+    TALLY_SMOKE_SEEDS = 200,
+    TALLY_BATCH_SEEDS = 1000
+};
 
 /* In the lines of a report. */
 static const char *const figure_names[SIM_FIGURE_COUNT] = {"operations", "reads", "writes",
@@ -66,6 +71,9 @@ static bool is_missing(const struct sim_tally *tally, uint32_t row)
 {
     uint32_t need = rows[row].need;
     bool is_long = tally->coverage.long_runs > 0;
+    if (tally->coverage.lost_disk_runs > 0)
+        return need == SIM_LOST_DISKS && counters(tally)[row] == 0 &&
+               tally->seeds >= TALLY_LOST_DISKS_SEEDS;
     if (tally->coverage.old_entries > 0)
         return need == SIM_OF_OLD_LOGS && counters(tally)[row] == 0 &&
                tally->seeds >= TALLY_COLLECTIONS_SEEDS;

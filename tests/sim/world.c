@@ -388,8 +388,10 @@ static void create_cluster(struct sim *sim)
     sim_push(sim, (struct sim_event){.at_us = sim->now_us + 1, .type = SIM_FAULT});
     upgrade_begin(sim);
     moves_begin(sim);
-    settings_begin(sim);
-    indexes_begin(sim);
+    if (!sim->options.narrowing.overload) { /* Both would change the capacity. */
+        settings_begin(sim);
+        indexes_begin(sim);
+    }
     repairs_continue(sim);
 }
 
@@ -476,7 +478,7 @@ static uint64_t count_handovers_to_less_work(const struct sim *sim, const uint32
 static void run_overload(struct sim *sim)
 {
     const struct overload_plan *plan = &sim->options.overload;
-    bool has_fault = plan->limit == OVERLOAD_FOLLOWER ||
+    bool has_fault = sim->options.narrowing.random_faults || plan->limit == OVERLOAD_FOLLOWER ||
                      (plan->event != OVERLOAD_NOTHING && plan->event != OVERLOAD_MOVE);
     uint64_t before = sim->coverage->leader_changes;
     uint32_t first_leaders[SIM_GROUPS_MAX];
@@ -531,6 +533,8 @@ uint64_t sim_run(struct sim *sim)
         run_overload(sim);
     else if (sim->options.narrowing.partial)
         partial_run(sim);
+    else if (sim->options.narrowing.lost_disks)
+        lost_disks_run(sim);
     else
         run_faults(sim);
     if (sim->now_us < sim->stages.stall.until_us)

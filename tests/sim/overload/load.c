@@ -29,7 +29,7 @@ struct sender {
     enum load_role role;
     struct sim_router *router;
     uint32_t connection;
-    bool is_paused;
+    bool is_open, is_paused;
     uint32_t unread; /* Commands in the socket. They get their bytes when the router reads them. */
     struct asked *first, *last;
     uint64_t asked_us, next_us; /* A light client. next_us is BASE_NEVER while it waits. */
@@ -45,16 +45,22 @@ struct sim_load {
     uint64_t due; /* Millionths of a write that the offered rate has left over. */
 };
 
-static void sender_open(struct sim *sim, struct sender *sender, enum load_role role, uint32_t index)
+static void sender_connect(struct sim *sim, struct sender *sender)
 {
     static const struct router_peer peer = {"127.0.0.1:1026", "127.0.0.1:7379"};
-    *sender = (struct sender){.role = role, .router = &sim->routers[index]};
-    if (!sender->router->is_whole)
-        return;
+    uint32_t index = sender->router->index;
     sim_router_on_event(sim, sender->router);
     if (router_connection_opened(sender->router->whole, &peer, &sender->connection) != TORC_OK)
         sim_fail(sim, "setup", "router %u has no place for a client", index + 1);
     sim->load->by_connection[index][sender->connection] = sender;
+    sender->is_open = true;
+}
+
+static void sender_open(struct sim *sim, struct sender *sender, enum load_role role, uint32_t index)
+{
+    *sender = (struct sender){.role = role, .router = &sim->routers[index]};
+    if (sender->router->is_whole)
+        sender_connect(sim, sender);
 }
 
 void load_begin(struct sim *sim)
@@ -185,7 +191,11 @@ static void library_call(struct sim *sim, struct sender *sender)
 
 static void deliver(struct sim *sim, struct sender *sender)
 {
-    if (sender->router->is_whole && sender->unread > 0 && !sender->is_paused)
+    if (sim->now_us < sender->router->busy_until_us)
+        return;
+    if (sender->router->is_whole && !sender->is_open && sender->router->stop == SIM_ROUTER_SERVES)
+        sender_connect(sim, sender);
+    if (sender->is_open && sender->unread > 0 && !sender->is_paused)
         socket_read(sim, sender);
     while (!sender->router->is_whole && sender->unread > 0 &&
            (sender->role != LOAD_WRITER || sim->load->library_calls < LIBRARY_CALLS_MAX))
@@ -258,7 +268,8 @@ static enum router_outcome_type outcome_of(const struct sim *sim, const struct r
         return ROUTER_ANSWERED;
     if (resp_begins(reply->bytes, "UNKNOWN "))
         return ROUTER_UNKNOWN;
-    if (!resp_begins(reply->bytes, "TIMEOUT "))
+    bool is_full = sim_has(sim, SIM_FAULT_full) && resp_begins(reply->bytes, "MISCONF ");
+    if (!resp_begins(reply->bytes, "TIMEOUT ") && !is_full)
         sim_fail(sim, "resp", "a client under overload gets '-%.*s'", (int)reply->bytes.size,
                  (const char *)reply->bytes.data);
     return ROUTER_NOTHING_DONE;
@@ -300,6 +311,30 @@ bool load_hear(struct sim *sim, const struct libtorc_call *call)
               : is_unknown                      ? ROUTER_UNKNOWN
                                                 : ROUTER_NOTHING_DONE);
     return true;
+}
+
+void load_abandon(struct sim *sim, const struct libtorc_call *call)
+{
+    if (call->waiter == NULL)
+        return;
+    sim->load->library_calls--;
+    asked_end(sim, call->waiter, ROUTER_UNKNOWN);
+}
+
+void load_close(struct sim *sim, const struct sim_router *router, enum router_outcome_type outcome)
+{
+    for (uint32_t i = 0; sim->load != NULL && i < SIM_CONNECTIONS_MAX; i++) {
+        struct sender *sender = sim->load->by_connection[router->index][i];
+        if (sender == NULL)
+            continue;
+        sim->load->by_connection[router->index][i] = NULL;
+        sender->is_open = sender->is_paused = false;
+        while (sender->first != NULL) {
+            struct asked *asked = sender->first;
+            sender->first = asked->next;
+            asked_end(sim, asked, outcome);
+        }
+    }
 }
 
 struct load_counts load_take_counts(struct sim *sim)

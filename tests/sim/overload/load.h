@@ -41,5 +41,9 @@ void load_free(struct sim *sim);
 bool load_act(struct sim *sim, struct sim_router *router, const struct router_action *action);
 /* Takes the reply to a call. Returns false if the call is that of another client. */
 bool load_hear(struct sim *sim, const struct libtorc_call *call);
+/* Takes a call of a program that has died. It ignores the calls of other clients. */
+void load_abandon(struct sim *sim, const struct libtorc_call *call);
+/* The router ends, and its commands without a reply get this outcome. The clients connect again in a later step. */
+void load_close(struct sim *sim, const struct sim_router *router, enum router_outcome_type outcome);
 
 #endif /* TORC_TESTS_SIM_OVERLOAD_LOAD_H */

@@ -83,13 +83,30 @@ static void set_limits(struct sim_options *options)
     node->rebuild_rate_max = OVERLOAD_DATA_SIZE / options->groups / 6;
 }
 
+static void draw_faults(struct base_prng *prng, struct sim_options *options)
+{
+    struct overload_plan *plan = &options->overload;
+    /* Without one of these, a run might only lose a few messages. */
+    static const uint64_t grave[] = {OVERLOAD_FAULT(crashes), OVERLOAD_FAULT(partitions),
+                                     OVERLOAD_FAULT(pauses), OVERLOAD_FAULT(power),
+                                     OVERLOAD_FAULT(routers)};
+    options->faults = (options->faults & OVERLOAD_FAULTS) |
+                      grave[draw(prng, 0, sizeof(grave) / sizeof(grave[0]) - 1)];
+    plan->onset_seconds = draw(prng, 1, 6);
+    plan->fault_seconds = draw(prng, 4, 15);
+    options->fault_us_mean = plan->fault_seconds * UINT64_C(1000000) / draw(prng, 8, 40);
+}
+
 void overload_plan_draw(struct sim_options *options)
 {
     struct base_prng prng = base_prng_seeded(options->seed ^ UINT64_C(0x6F7665726C6F6164));
     options->overload = draw_plan(&prng, options->seed);
     draw_cluster(&prng, options);
     set_limits(options);
-    options->faults = 0;
+    if (options->narrowing.random_faults)
+        draw_faults(&prng, options);
+    else
+        options->faults = 0;
     options->wrong_clock_node = 0;
     /* Level 0 fills and empties in a cycle, and a rate is only fair over a whole one. */
     options->chaos_us = options->overload.limit == OVERLOAD_LOG ? 10000000 : 30000000;

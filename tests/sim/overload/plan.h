@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "tests/sim/fault_kinds.h"
 #include "tests/sim/overload/volume.h"
 
 struct sim_options;
@@ -13,6 +14,18 @@ enum {
     OVERLOAD_VALUE_SIZE_MAX = 4000,
     OVERLOAD_DATA_SIZE = 1 << 20, /* The values of all keys in the calm. */
 };
+
+/* The kinds of fault that --random-faults draws from. The others would leave a node lost or a clock wrong, so that the
+ * later phases were not free of faults. Or they need a quiet time, the birth of the cluster, or an operator of their own. */
+#define OVERLOAD_FAULT(name) (UINT64_C(1) << SIM_FAULT_##name)
+#define OVERLOAD_FAULTS                                                                            \
+    (SIM_FAULTS_ALL &                                                                              \
+     ~(OVERLOAD_FAULT(torn) | OVERLOAD_FAULT(rot) | OVERLOAD_FAULT(state_rot) |                    \
+       OVERLOAD_FAULT(misdirected) | OVERLOAD_FAULT(lost_writes) | OVERLOAD_FAULT(lying) |         \
+       OVERLOAD_FAULT(clocks) | OVERLOAD_FAULT(jumps) | OVERLOAD_FAULT(wipes) |                    \
+       OVERLOAD_FAULT(old_copies) | OVERLOAD_FAULT(candidates) | OVERLOAD_FAULT(birth) |           \
+       OVERLOAD_FAULT(latecomers) | OVERLOAD_FAULT(moves) | OVERLOAD_FAULT(handovers) |            \
+       OVERLOAD_FAULT(repairs) | OVERLOAD_FAULT(backlog)))
 
 enum overload_limit {
     OVERLOAD_LOG,         /* Only the log uses the disk. */
@@ -47,6 +60,8 @@ struct overload_plan {
     uint32_t value_size; /* All values of one write. */
     uint32_t factor;     /* The writers offer so many times the calm rate. */
     bool has_library;    /* The second router is a program with libtorc. */
+    uint32_t onset_seconds,
+        fault_seconds; /* With --random-faults: the flood before them, and with them. */
 };
 
 /* Changes the drawn options into those of such a run. */

@@ -9,6 +9,9 @@
  *   reader    A light client's reads wait only briefly, ...
  *   deleter   ... and so do its deletes.
  *   copy      A move or a rebuild ends during the overload, and a rebuild needs one snapshot. A slow follower needs none.
+ *
+ * With --random-faults, these bounds do not hold while faults happen, and until the replicas have caught up. They hold
+ * again afterwards, although the writers have never paused. A cluster that stays stuck after the faults fails `liveness`.
  */
 #include "tests/sim/overload/run.h"
 
@@ -25,6 +28,7 @@ enum {
     SETTLE_SECONDS = 6, /* Longer than a request's timeout, so that a collapse has begun by then. */
     TROUBLE_SECONDS = 3,
     WAIT_SECONDS_MAX = 180,
+    STUCK_SECONDS_MAX = 30,
     FOLLOWER_PERCENT = 60, /* Above the half down to which a leader follows. */
 
     RATE_PERCENT_MIN = 70,
@@ -42,6 +46,7 @@ struct run {
     /* Writes per second: as measured in the calm, and what the volumes can keep up of that. */
     uint64_t brief_rate, calm_rate;
     bool is_changing; /* The load or the cluster has just changed. */
+    bool has_faults;  /* Random faults happen, or a replica has not caught up since. */
     uint64_t acknowledged, unknown;
     struct cluster_map_replica follower; /* The replica of group 1 that is slow, or is rebuilt. */
     uint64_t rebuilt;                    /* Its id, once a rebuild is ordered. */
@@ -106,9 +111,13 @@ static void check_second(const struct run *run, const struct phase *phase,
     struct sim *sim = run->sim;
     unsigned read_us = (unsigned)counts->longest_us[LOAD_READER];
     unsigned delete_us = (unsigned)counts->longest_us[LOAD_DELETER];
+    if (run->has_faults)
+        return;
     if (phase->files_most >= STORE_INTAKE_FILES_MAX)
         sim_miss(sim, "debt", "level 0 has %u files", (unsigned)phase->files_most);
-    if (sim->options.overload.limit == OVERLOAD_FOLLOWER && run->rebuilt == 0)
+    /* After a snapshot or a new leader's repeats, the logs have got different bytes. */
+    if (sim->options.overload.limit == OVERLOAD_FOLLOWER && run->rebuilt == 0 &&
+        !sim->options.narrowing.random_faults)
         check_lag(run);
     if (run->snapshots > (run->rebuilt != 0 ? 1 : 0))
         sim_miss(sim, "copy", "node %u needs snapshot number %u", run->follower.node,
@@ -244,11 +253,15 @@ static void fail_over(struct run *run)
     host_start(sim, leader);
 }
 
-static void slow_down(struct run *run)
+static void slow_volumes(struct sim *sim)
 {
-    struct sim *sim = run->sim;
     for (uint32_t i = 0; i < sim->options.nodes; i++)
         sim->hosts[i].volume.slow_until_us = sim->now_us + (uint64_t)TROUBLE_SECONDS * SECOND_US;
+}
+
+static void slow_down(struct run *run)
+{
+    slow_volumes(run->sim);
     run_phase(run, "slowdown", TROUBLE_SECONDS);
 }
 
@@ -289,21 +302,86 @@ static bool is_copying(const struct run *run)
     return !check_moves_at_rest(run->sim);
 }
 
+/* ---- Random faults ---- */
+
+/* Stores the slot up to which each group has decided. Returns false if a group has no leader. */
+static bool note_decided(struct sim *sim, uint64_t ret_slots[SIM_GROUPS_MAX])
+{
+    for (uint32_t g = 0; g <= sim->group_last; g++) {
+        const struct sim_host *leader = host_leader(sim, g);
+        struct consensus_info info;
+        if (leader == NULL || !shard_node_replica_info(leader->node, g, &info))
+            return false;
+        ret_slots[g] = info.decided;
+    }
+    return true;
+}
+
+static bool have_all_applied(const struct sim *sim, const uint64_t slots[SIM_GROUPS_MAX])
+{
+    for (uint32_t g = 0; g <= sim->group_last; g++) {
+        for (uint32_t i = 0; i < sim->groups[g].replica_count; i++) {
+            const struct sim_host *host = &sim->hosts[sim->groups[g].replicas[i].node - 1];
+            if (host->node == NULL || host->applied[g] < slots[g])
+                return false;
+        }
+    }
+    return true;
+}
+
+/* Waits until no replica lags by more than TROUBLE_SECONDS, which pacing allows. */
+static void catch_up(struct run *run)
+{
+    struct sim *sim = run->sim;
+    uint64_t slots[SIM_GROUPS_MAX], stuck_seconds = 0;
+    for (uint64_t seconds = 0; seconds < WAIT_SECONDS_MAX; seconds += TROUBLE_SECONDS) {
+        bool has_leaders = note_decided(sim, slots);
+        struct phase phase = run_phase(run, "catch-up", TROUBLE_SECONDS);
+        stuck_seconds = phase.counts.acknowledged > 0 ? 0 : stuck_seconds + TROUBLE_SECONDS;
+        if (stuck_seconds >= STUCK_SECONDS_MAX)
+            sim_fail(sim, "liveness", "the faults have ended, and no write succeeds for %d s",
+                     STUCK_SECONDS_MAX);
+        if (has_leaders && stuck_seconds == 0 && have_all_applied(sim, slots) && !is_copying(run))
+            return;
+    }
+    sim_miss(sim, "copy", "a replica has not caught up %d s after the faults", WAIT_SECONDS_MAX);
+}
+
+/* The faults take the place of the failover, and meet the other events. */
+static void suffer_faults(struct run *run)
+{
+    struct sim *sim = run->sim;
+    const struct overload_plan *plan = &sim->options.overload;
+    run_phase(run, "onset", plan->onset_seconds);
+    if (plan->event == OVERLOAD_SLOWDOWN)
+        slow_volumes(sim);
+    else if (plan->event == OVERLOAD_MOVE)
+        order_move(run);
+    run->has_faults = true;
+    sim->quiet_until_us = sim->now_us;
+    run_phase(run, "faults", plan->fault_seconds);
+    fault_quiet(sim, BASE_NEVER);
+    for (uint32_t i = 0; i < sim->options.routers; i++)
+        sim_router_heal(sim, &sim->routers[i]);
+    catch_up(run);
+    run_phase(run, "settling", SETTLE_SECONDS);
+    run->has_faults = false;
+    run->snapshots = run->rebuilt != 0; /* A fault may have made any replica need one. */
+}
+
 /* ---- The run ---- */
 
 static bool has_trouble(const struct sim *sim)
 {
     enum overload_event event = sim->options.overload.event;
-    return event == OVERLOAD_FAILOVER || event == OVERLOAD_SLOWDOWN;
+    return event == OVERLOAD_FAILOVER || event == OVERLOAD_SLOWDOWN ||
+           sim->options.narrowing.random_faults;
 }
 
-static void overload(struct run *run)
+static void suffer_event(struct run *run)
 {
     struct sim *sim = run->sim;
     enum overload_event event = sim->options.overload.event;
-    run->offer = (struct load_offer){.rate = run->calm_rate * sim->options.overload.factor};
-    if (event == OVERLOAD_REBUILD)
-        order_rebuild(run); /* Now, while the plan knows the size of the shard. */
     run_phase(run, "onset", SETTLE_SECONDS);
     if (event == OVERLOAD_FAILOVER)
         fail_over(run);
@@ -316,6 +394,19 @@ static void overload(struct run *run)
     if (run->unknown > (has_trouble(sim) ? CHANGE_UNKNOWN_MAX : 0))
         sim_miss(sim, "unknown", "%u writes have an unknown outcome before the load is steady",
                  (unsigned)run->unknown);
+}
+
+static void overload(struct run *run)
+{
+    struct sim *sim = run->sim;
+    enum overload_event event = sim->options.overload.event;
+    run->offer = (struct load_offer){.rate = run->calm_rate * sim->options.overload.factor};
+    if (event == OVERLOAD_REBUILD)
+        order_rebuild(run); /* Now, while the plan knows the size of the shard. */
+    if (sim->options.narrowing.random_faults)
+        suffer_faults(run);
+    else
+        suffer_event(run);
     run->is_changing = false;
     run->acknowledged = run->unknown = 0;
     uint64_t debt_before_us = debt_us(sim);
@@ -350,8 +441,10 @@ static void drain(struct run *run)
 static uint64_t present_brief_rate(const struct run *run)
 {
     const struct overload_plan *plan = &run->sim->options.overload;
-    if (plan->limit != OVERLOAD_FOLLOWER || plan->event != OVERLOAD_FAILOVER ||
-        plan->volume.amplification != 0 || !leads_data(run->sim, run->follower.node))
+    bool has_failover =
+        plan->event == OVERLOAD_FAILOVER || run->sim->options.narrowing.random_faults;
+    if (plan->limit != OVERLOAD_FOLLOWER || !has_failover || plan->volume.amplification != 0 ||
+        !leads_data(run->sim, run->follower.node))
         return run->brief_rate;
     return greater(run->calm_rate, run->brief_rate * FOLLOWER_PERCENT / 100);
 }
@@ -388,6 +481,7 @@ static void take_long_turn(struct sim *sim)
 void overload_run(struct sim *sim)
 {
     struct run run = {.sim = sim, .is_changing = true};
+    sim->quiet_until_us = sim->options.narrowing.random_faults ? BASE_NEVER : 0;
     sim_run_until(sim, sim->now_us + SECOND_US); /* The routers find the leaders. */
     run.follower = choose_follower(sim);
     mount_volumes(sim, run.follower.node);

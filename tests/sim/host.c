@@ -607,7 +607,9 @@ static void tell_backlog(struct sim *sim, struct sim_host *host)
 /* Sets the faults that the state's store has in this turn. */
 static void set_faults(struct sim *sim, struct sim_host *host)
 {
-    bool faulty = sim->born && !sim->healed && sim->quiet_until_us != BASE_NEVER;
+    /* Other runs keep the faults of stores through their quiet times. These measure rates then. */
+    bool is_spared = sim->options.narrowing.overload && sim->now_us < sim->quiet_until_us;
+    bool faulty = sim->born && !sim->healed && !is_spared;
     struct store_sim_kv_faults faults = {.miss_ppm = miss_ppm(sim, host)};
     host->state_busy = faulty && sim_has(sim, SIM_FAULT_busy) &&
                        sim_chance(sim, host->state_busy ? 700 : sim->options.busy);

@@ -115,7 +115,7 @@ struct sim {
 
     /* Faults. */
     uint64_t happened;       /* Bits of enum sim_fault, in this run. */
-    uint64_t quiet_until_us; /* No faults until then. BASE_NEVER also ends those of the stores. */
+    uint64_t quiet_until_us; /* No faults until then. */
     uint64_t overload_until_us; /* Clients send without pauses. */
     struct {                    /* No faults at two nodes and between them, until until_us. */
         uint32_t host, witness;

@@ -17,6 +17,7 @@
 
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/overload/load.h"
 
@@ -157,11 +158,34 @@ static struct phase run_phase(struct run *run, const char *name, uint64_t second
     return phase;
 }
 
+/* Returns the bytes of the decided entries that the node has yet to apply. */
+static uint64_t unapplied_size(const struct sim *sim, const struct sim_host *host)
+{
+    uint64_t size = 0;
+    for (uint32_t g = 1; g <= sim->group_last; g++) {
+        if (cluster_map_replica_on(&sim->groups[g], host->id) == NULL)
+            continue;
+        for (uint64_t s = host->applied[g] + 1; s <= sim->ledger->groups[g].decided; s++) {
+            const struct ledger_slot *slot = ledger_slot(sim->ledger, g, s);
+            size +=
+                ledger_proposal(sim->ledger, ledger_find_value(sim->ledger, slot, slot->decided))
+                    ->size;
+        }
+    }
+    return size;
+}
+
+/* A follower with full memtables applies nothing for seconds. The writes that wait for it are acknowledged, so their
+ * compactions belong to the debt already. */
 static uint64_t debt_us(const struct sim *sim)
 {
     uint64_t most_us = 0;
-    for (uint32_t i = 0; i < sim->options.nodes; i++)
-        most_us = greater(most_us, volume_debt_us(&sim->hosts[i].volume));
+    for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        struct volume volume = host->volume;
+        if (volume.config.amplification != 0)
+            volume.unflushed_bytes += unapplied_size(sim, host);
+        most_us = greater(most_us, volume_debt_us(&volume));
+    }
     return most_us;
 }
 

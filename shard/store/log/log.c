@@ -311,8 +311,10 @@ uint64_t store_log_unbroken_from(const struct store_log *log, uint32_t group_num
 {
     const struct store_log_group *group = store_log_index_find(&log->index, group_number);
     uint64_t first = last + 1;
-    for (size_t i = group == NULL ? 0 : group->count; i-- > 0;)
-        first -= group->entries[group->first + i].slot == first - 1;
+    for (size_t i = group == NULL ? 0 : group->count; i-- > 0;) {
+        const struct store_log_location *at = &group->entries[group->first + i];
+        first -= at->slot == first - 1 && !at->damaged;
+    }
     return first;
 }
 

@@ -61,12 +61,16 @@ static uint8_t *image_block(const struct recovery *r, uint32_t block)
     return r->image + (size_t)block * r->geometry->block_size;
 }
 
-static void classify_blocks(struct recovery *r, uint32_t first, uint32_t end)
+/* Also looks at the unused blocks, since a corrupt one must keep the segment from being reused. */
+static void classify_blocks(struct recovery *r)
 {
-    for (uint32_t block = first; block < end; block++)
+    for (uint32_t block = 1; block < r->geometry->segment_blocks; block++) {
         r->states[block] =
             store_block_classify(image_block(r, block), r->geometry->block_size, r->geometry->seed,
                                  r->segment, block, &r->stamps[block]);
+        if (r->states[block] == STORE_BLOCK_CORRUPT)
+            r->log->damaged_segment = r->segment;
+    }
 }
 
 /* --- The chain of segments --- */
@@ -308,8 +312,7 @@ static enum torc_status read_synced(struct recovery *r, uint32_t end)
     return TORC_OK;
 }
 
-static enum torc_status read_live_segment(struct recovery *r, const struct live_segment *live,
-                                          uint32_t blocks)
+static enum torc_status read_live_segment(struct recovery *r, const struct live_segment *live)
 {
     r->segment = live->segment;
     /* The first batch number comes from the oldest segment's header. All later headers must agree
@@ -317,10 +320,10 @@ static enum torc_status read_live_segment(struct recovery *r, const struct live_
     if (r->batch != live->batch && live->segment != r->log->superblock->oldest)
         return report_flaw(r, STORE_LOG_POSITION_BAD, 0);
     r->batch = live->batch;
-    enum torc_status status = read_segment(r, blocks);
+    enum torc_status status = read_segment(r, r->geometry->segment_blocks);
     if (status != TORC_OK)
         return status;
-    classify_blocks(r, 1, blocks);
+    classify_blocks(r);
     store_log_index_add_segment(&r->log->index, live->segment);
     return read_synced(r, live->end);
 }
@@ -422,11 +425,8 @@ static enum torc_status recover(struct recovery *r)
 {
     const struct store_position *position = &r->log->superblock->position;
     enum torc_status status = walk_chain(r);
-    for (size_t i = r->live_count; status == TORC_OK && i-- > 0;) {
-        bool last = i == 0;
-        status =
-            read_live_segment(r, &r->live[i], last ? r->geometry->segment_blocks : r->live[i].end);
-    }
+    for (size_t i = r->live_count; status == TORC_OK && i-- > 0;)
+        status = read_live_segment(r, &r->live[i]);
     if (status != TORC_OK)
         return status;
     if (r->batch != position->batch)

@@ -235,6 +235,43 @@ TEST_BODY(log, corrupt_payload_damages_its_group_only, set_up, tear_down)
     cr_assert_eq(disk.model.groups[0].promise.round, 3, "the accept's promise stands");
 }
 
+/* A corrupt entry that the flushed state has harms no replica, but the log must not offer it for reading. */
+TEST_BODY(log, corrupt_entry_ends_the_readable_slots, set_up, tear_down)
+{
+    append(log_record_replica(0));
+    append_entry(0, 1, 100);
+    append_entry(0, 2, 3000);
+    append_entry(0, 3, 100);
+    cr_assert_eq(store_sim_device_flip(disk.sim, stats().position.segment, 8 * 512 * 5), TORC_OK);
+    disk.flushed[0] = 3;
+    for (int again = 0; again < 2; again++) {
+        cr_assert_eq(reopen(), TORC_OK);
+        cr_assert_eq(disk.damaged_count, 0);
+        cr_assert_eq(store_log_unbroken_from(disk.log, 0, 3), 3);
+    }
+}
+
+/* The log reuses no segment in which a start has found a corrupt block. Behind the last batch, that block would make a
+ * later start refuse the whole log. The second start no longer needs the block, since the first has copied its batch. */
+TEST_BODY(log, corrupt_segment_is_not_reused, set_up, tear_down)
+{
+    append(log_record_replica(0));
+    append_entry(0, 1, 5000);
+    append_entry(0, 2, 5000);
+    cr_assert_eq(store_sim_device_flip(disk.sim, stats().position.segment, 8 * 512 * 20), TORC_OK);
+    disk.flushed[0] = 2;
+    cr_assert_eq(reopen(), TORC_OK);
+    cr_assert_eq(reopen(), TORC_OK);
+    for (uint64_t slot = 3; slot <= 60; slot++) {
+        struct log_disk restarted;
+        append_entry(0, slot, 2000);
+        cr_assert_eq(store_log_trim(disk.log, 0, slot), TORC_OK);
+        log_disk_clone(&restarted, &disk);
+        cr_assert_eq(log_disk_open(&restarted), TORC_OK, "after slot %d", (int)slot);
+        log_disk_fini(&restarted);
+    }
+}
+
 /* A corrupt REPLICA record is reported as slot 0, whatever the flushed state has. */
 TEST_BODY(log, corrupt_replica_record_damages_its_group_only, set_up, tear_down)
 {

@@ -4,6 +4,7 @@
 #include "lib/base/mutant.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/witness.h"
 
@@ -61,13 +62,19 @@ static enum torc_status open_log(struct sim *sim, struct sim_host *host,
                           ret_damage, &host->log);
 }
 
-static void note_loadable(struct sim_host *host)
+static void note_loadable(struct sim *sim, struct sim_host *host)
 {
     for (size_t i = 0; i < shard_recovery_count(host->recovery); i++) {
         const struct shard_recovered *replica = shard_recovery_at(host->recovery, i);
-        shard_recovery_loadable(
-            host->recovery, replica->group,
-            store_log_unbroken_from(host->log, replica->group, replica->flushed));
+        uint64_t first = store_log_unbroken_from(host->log, replica->group, replica->flushed);
+        shard_recovery_loadable(host->recovery, replica->group, first);
+        /* The slot before the first one is absent or corrupt, so this reads nothing from the disk. */
+        struct store_record record;
+        if (store_log_read(host->log, replica->group, first - 1, NULL, SIZE_MAX, &record) !=
+            TORC_DAMAGED)
+            continue;
+        uint64_t *unreadable = &sim->ledger->groups[replica->group].unreadable;
+        *unreadable = first - 1 > *unreadable ? first - 1 : *unreadable;
     }
 }
 
@@ -259,7 +266,7 @@ bool disk_open(struct sim *sim, struct sim_host *host, uint64_t *ret_batch)
         refuse(sim, host, status, &damage);
         return false;
     }
-    note_loadable(host);
+    note_loadable(sim, host);
     store_log_check(host->log);
     struct store_log_stats stats;
     store_log_stats(host->log, &stats);

@@ -70,6 +70,7 @@ void faults_note_disk(struct sim *sim, struct sim_host *host)
             host->disk_fault == SIM_FAULT_misdirected || host->disk_fault == SIM_FAULT_lost_writes;
         host->tail_may_be_lost |= harmful;
         host->log_harmed |= harmful;
+        sim->lost_disks.may_have_bad_spare[host->index] |= harmful;
         sim_happened(sim, host->disk_fault);
         sim_trace(sim, "disk fault", host->index, host->disk_fault, 0, 0);
         host->disk_fault = SIM_FAULT_COUNT;
@@ -173,7 +174,7 @@ static void flip_log(struct sim *sim, struct sim_host *host)
     chosen = last ? stats.position.segment : chosen;
     if (store_sim_device_flip(host->device, chosen, bit) != TORC_OK)
         return;
-    host->log_harmed = true;
+    host->log_harmed = sim->lost_disks.may_have_bad_spare[host->index] = true;
     sim_happened(sim, SIM_FAULT_rot);
     sim_trace(sim, "rot", host->index, host->life, chosen, bit);
 }

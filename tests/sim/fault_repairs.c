@@ -227,9 +227,11 @@ static enum step step_of(const struct sim *sim, const struct sim_host *host, uin
 bool repairs_note_steps(struct sim *sim, struct sim_host *host)
 {
     bool has_stepped = false;
-    /* A small log causes snapshots without any repair. */
+    /* A small log or a corrupt entry causes snapshots without any repair. */
     bool may_install = repairs_are_wanted(sim) || sim->options.small_log_size != 0 ||
                        sim->options.partial.kind == PARTIAL_REPAIR;
+    for (uint32_t g = 0; g <= sim->group_last; g++)
+        may_install |= sim->ledger->groups[g].unreadable != 0;
     for (uint32_t g = 0; g <= sim->group_last && may_install && host->identity == SIM_GENUINE;
          g++) {
         struct consensus_info info = {0};

@@ -646,10 +646,11 @@ static void note_info(struct sim *sim, struct sim_host *host)
         if (sim_protocol_of(sim, g)->turned != NULL)
             sim_protocol_of(sim, g)->turned(sim, host, g, &info);
         /* Below log_size_max, logs keep every entry that a first member lacks, unless they need the room
-         * (check_trimmed). Only a replica that had the entry and lost it may ask for another dropped one. */
+         * (check_trimmed) or the entry is corrupt. Only a replica that had the entry and lost it may ask for another one. */
         bool damaged = (host->damaged_groups >> g & 1) != 0;
         if (info.behind_compaction && !damaged && sim->options.small_log_size == 0 &&
-            sim->groups[g].order == 0 && info.decided >= sim->ledger->groups[g].dropped_for_room)
+            sim->groups[g].order == 0 && info.decided >= sim->ledger->groups[g].dropped_for_room &&
+            info.decided >= sim->ledger->groups[g].unreadable)
             sim_fail(sim, "trimming", "group %u: node %u needs entries that no log holds", g,
                      host->id);
     }

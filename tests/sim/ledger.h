@@ -110,6 +110,7 @@ struct ledger_group {
     uint64_t floor, majority_floor; /* The highest that a leader has told. */
     uint64_t
         dropped_for_room; /* A log has dropped slots up to here because its disk was nearly full. */
+    uint64_t unreadable;  /* The highest applied slot whose entry a start has found corrupt. */
     uint64_t effects;     /* check_effects.c has looked at the slots up to here. */
     struct base_generation barrier; /* The newest barrier in these slots. */
     uint64_t moved;                 /* The last of these slots that changed the state of a vnode. */

@@ -44,11 +44,18 @@ static uint32_t voting_groups(const struct cluster_map *map, const struct sim_ho
 
 /* ---- The end of a rebuild ---- */
 
-/* Only a start reads the whole log. Unreadable rows and ignored syncs can end the node at any later time. */
+/* Unreadable rows, ignored syncs and a corrupt block in a spare segment can end the node at any later time. */
+static bool may_end_any_time(const struct sim *sim, const struct sim_host *host)
+{
+    return host->corrupt_groups != 0 || host->ignored_syncs ||
+           sim->lost_disks.may_have_bad_spare[host->index];
+}
+
+/* A start finds all other damage. */
 static bool may_hide_damage(const struct sim *sim, const struct sim_host *host)
 {
     bool is_log_in_doubt = host->log_harmed || host->disk_fault != SIM_FAULT_COUNT;
-    return host->corrupt_groups != 0 || host->ignored_syncs ||
+    return may_end_any_time(sim, host) ||
            (is_log_in_doubt && host->life == sim->lost_disks.harmed_life[host->index]);
 }
 
@@ -175,7 +182,7 @@ static void help_rebuild(struct sim *sim, const struct cluster_map *map, struct 
     rebuild_in_place(sim, map, host, true /* only_repeats */);
     if (!may_hide_damage(sim, host) || !fault_is_crashable(sim, host))
         return;
-    if (host->corrupt_groups != 0 || host->ignored_syncs)
+    if (may_end_any_time(sim, host))
         lose_for_good(sim, host);
     else
         (void)fault_crash(sim, host, false /* power */);

@@ -18,6 +18,8 @@ struct sim_lost_disks {
     /* The replicas that the operator has ordered to be rebuilt on their own nodes. 0: none. */
     uint64_t rebuilt[SIM_NODES_MAX][SIM_GROUPS_MAX];
     uint32_t harmed_life[SIM_NODES_MAX]; /* The last life in which a fault might harm the log. */
+    /* A fault has hit a spare segment, or one that may have become a spare before a start read it. */
+    bool may_have_bad_spare[SIM_NODES_MAX];
 };
 
 /* Takes the place of the phase with faults. */

@@ -487,8 +487,10 @@ static void calm_again(struct run *run)
     run_phase(run, "idle", 1);
     run->offer = (struct load_offer){.under_way = CALM_WRITES};
     run->is_changing = true;
+    uint64_t rate_before =
+        present_brief_rate(run); /* A slow leader may hand over late in the phase. */
     struct phase after = run_phase(run, "after", CALM_SECONDS);
-    check_rate(run, &after, present_brief_rate(run), "rebound");
+    check_rate(run, &after, base_earlier(rate_before, present_brief_rate(run)), "rebound");
 }
 
 /* A costly command keeps the loop of a leader's node busy for several election timeouts. */

@@ -114,8 +114,8 @@ struct sim {
     struct wire_arena *arena; /* Decoded messages. */
 
     /* Faults. */
-    uint64_t happened;       /* Bits of enum sim_fault, in this run. */
-    uint64_t quiet_until_us; /* No faults until then. */
+    uint64_t happened;          /* Bits of enum sim_fault, in this run. */
+    uint64_t quiet_until_us;    /* No faults until then. */
     uint64_t overload_until_us; /* Clients send without pauses. */
     struct {                    /* No faults at two nodes and between them, until until_us. */
         uint32_t host, witness;

@@ -614,7 +614,7 @@ sh_test(
     for name, size, options, tags in [
         ("overload_test", "medium", "--seeds 1..9", []),
         ("overload_long_test", "large", "--seeds 1..60", ["long"]),
-        ("overload_faults_test", "medium", "--random-faults --seeds 1..2", []),
+        ("overload_faults_test", "medium", "--random-faults --seeds 1..1", []),
         ("overload_faults_long_test", "large", "--random-faults --seeds 1..30", ["long"]),
     ]
 ]

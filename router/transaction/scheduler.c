@@ -675,7 +675,7 @@ static bool join(struct pass *pass, struct router_transaction *transaction)
         router_transaction_fail(router, transaction, &too_late);
         return true;
     }
-    /* One that has left the rounds goes without the later commands of its connection, whose keys it would lock too. */
+    /* A command that has left the rounds goes without the later ones of its connection, whose keys it would lock too. */
     if (has_left_rounds(transaction)) {
         bool has_joined = batch_join(pass, transaction);
         own->blocked = true;
@@ -728,7 +728,7 @@ static uint64_t running_note(struct pass *pass, const struct router_transaction 
 {
     struct router_batch *batch = transaction->batch;
     struct places places;
-    /* Those that have left the rounds have met locks already. Side by side they would only wait for each other. */
+    /* Commands that have left the rounds have met locks already. Side by side they would only wait for each other. */
     uint64_t claim_us =
         has_left_rounds(batch->first) ? router_rounds_patience_us(pass->router) : CLAIM_US;
     uint64_t until_us = batch->is_round

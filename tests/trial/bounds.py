@@ -16,7 +16,7 @@ NOTICE_SECONDS = 10
 RECOVERY_SECONDS = 30 + 15
 # docs/run/repair.md, "A wrong clock".
 EXPIRY_ERROR_SECONDS = 4
-# docs/reference/pubsub.md, "Failures": torc closes subscribers after 4 s without an answer. A subscriber that is
+# docs/use/pubsub.md, "Failures": torc closes subscribers after 4 s without an answer. A subscriber that is
 # reading keys notices that later.
 CLOSING_SECONDS = 4 + CLIENT_TIMEOUT_SECONDS
 # docs/reference/problems.md, history_behind and standby_behind, with a point per second.

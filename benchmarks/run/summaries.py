@@ -47,13 +47,10 @@ class Run:
 
 def comparison(run: Run) -> str:
     etcd, redis = run.peers()
-    rows = {op + keys: run.row("clients x pipeline", f"{op} 64 x 1 {choice}, per second")
-            for op in ("SET", "GET") for choice, keys in (("uniform", ""), ("zipf", ", skewed keys"))}
-    stores = "three routers", "etcd", redis.split()[0]
+    rows = {op: run.row("clients x pipeline", f"{op} 64 x 1 uniform, per second") for op in ("SET", "GET")}
     return capacity.table(
-        [f"commands per second: 64 clients, values of {run.options.value} bytes", "torc, three routers", etcd,
-         f"{redis} Cluster"],
-        [[name, *(row[store].split()[0] for store in stores)] for name, row in rows.items()])
+        [f"commands per second: 64 clients, values of {run.options.value} bytes", "torc", etcd, f"{redis} Cluster"],
+        [[op, *(row[store].split()[0] for store in ("torc", "etcd", redis.split()[0]))] for op, row in rows.items()])
 
 
 def latency(run: Run) -> str:

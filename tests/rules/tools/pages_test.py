@@ -107,18 +107,17 @@ class PagesTest(unittest.TestCase):
 
     def test_the_comparison_has_the_faster_client_of_etcd(self):
         rows = figures.summarize([
-            {"op": op, "clients": 64, "pipeline": 1, "choice": choice, "pinned": False, "peer": peer, "errors": 0,
+            {"op": op, "clients": 64, "pipeline": 1, "choice": "uniform", "pinned": False, "peer": peer, "errors": 0,
              **dict.fromkeys(figures.MEASURED, 2), "ops_s": rate * times, "syncs_s": {}}
-            for op, choice, times in (("set", "uniform", 1), ("set", "zipf", 2), ("get", "uniform", 10),
-                                      ("get", "zipf", 20))
-            for peer, rate in {"torc-3": 900, "etcd-c": 200, "etcd-go": 300, "redis": 700}.items()])
+            for op, times in (("set", 1), ("get", 10))
+            for peer, rate in {"torc": 900, "etcd-c": 200, "etcd-go": 300, "redis": 700}.items()])
         machine = {"etcd": "etcd Version: 3.5.16", "redis": "Valkey server v=9.1.0 sha=3"}
         table = figures.peer_table(rows)
         self.assertIn("| 900 (900-900) | 300 (300-300) | 700 (700-700) |", table)
         tables = pages.tables_in(table.replace("| Redis |", "| Valkey |"))
         summary = summaries.summary("comparison", "", pages.section("", 60, "commit `1`.", machine, tables))
-        self.assertIn("| SET | 900 | 300 | 700 |\n| SET, skewed keys | 1,800 | 600 | 1,400 |\n| GET | 9,000 |", summary)
-        self.assertIn("| torc, three routers | etcd 3.5.16 | Valkey 9.1.0 Cluster |", summary)
+        self.assertIn("| SET | 900 | 300 | 700 |\n| GET | 9,000 | 3,000 | 7,000 |", summary)
+        self.assertIn("| torc | etcd 3.5.16 | Valkey 9.1.0 Cluster |", summary)
         self.assertTrue(summary.endswith(" at commit `1`."), summary)
 
     def test_the_summary_of_scaling_says_where_the_nodes_were_not_the_limit(self):

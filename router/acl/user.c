@@ -121,6 +121,10 @@ static const char *limit_apply(struct acl_user *user, enum acl_limit limit, stru
 {
     char text[BASE_UNITS_SIZE] = "";
     int64_t count = 0;
+    /* Options and settings write a rate as in 1MiB/s. */
+    if (limit != ACL_CONNECTIONS && value.size > 2 &&
+        acl_word_is(acl_word_from(value, value.size - 2), "/s"))
+        value.size -= 2;
     if (limit != ACL_BYTES) {
         if (!base_number_read(value, &count) || count < 0)
             return "The limit must be a whole number, or 0 for none";

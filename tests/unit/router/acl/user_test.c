@@ -146,10 +146,13 @@ Test(acl_user, limits_are_stored_as_numbers)
 {
     static const char text[] = "off connections=5 bytes/s=1536 resetchannels -@all";
     cr_assert_str_eq(apply("", "bytes/s=1.5KiB CONNECTIONS=5 commands/s=9 commands/s=0"), text);
+    cr_assert_not_null(
+        strstr(apply("", "bytes/s=1MiB/s commands/s=9/s"), " commands/s=9 bytes/s=1048576 "));
     cr_assert_eq(acl_text_level_for_previous_release(base_bytes_text(text)), CLUSTER_LEVEL_SAFE);
     cr_assert_null(strstr(apply(text, "reset"), "="));
-    static const char *const wrong[] = {"connections=", "connections=-1", "commands/s=1k",
-                                        "bytes/s=",     "bytes/s=fast",   "(connections=1)"};
+    static const char *const wrong[] = {
+        "connections=",  "connections=-1", "commands/s=1k", "connections=1/s",
+        "commands/s=/s", "bytes/s=",       "bytes/s=fast",  "(connections=1)"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
         cr_assert_not_null(strstr(apply("", wrong[i]), "Error in"), "%s", wrong[i]);
 }

@@ -155,6 +155,8 @@ struct router_courier_config {
     bool fetches_users; /* For a router: router/courier/users.h. Without it no users are known. */
     bool sends_reports; /* The owner calls router_courier_report every second. */
     bool reports_calls; /* For a libtorc program that is no tool: router/libtorc/reports.h. */
+    bool
+        ignores_quotas; /* For torc-admin: a quota must not keep the operator from restoring data. */
     enum router_notifies notifies;
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_FIELD)
     /* The first pause between two rounds in which all replicas are asked for the leader. It grows to

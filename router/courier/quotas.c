@@ -5,11 +5,10 @@
 #include "lib/base/units.h"
 #include "router/courier/courier_int.h"
 
-/* A loader copies data that another cluster has taken already. */
 bool router_quotas_are_reached(const struct router_courier *courier)
 {
     return courier->map != NULL && courier->map->quotas.is_reached &&
-           !wire_client_is_loader(courier->config.client);
+           !courier->config.ignores_quotas;
 }
 
 struct router_quota_text router_quota_refusal(const struct router_courier *courier,

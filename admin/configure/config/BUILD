@@ -41,6 +41,7 @@ cc_library(
         "risk.h",
     ],
     visibility = [
+        "//admin/configure/settings:__pkg__",
         "//admin/data/backup:__pkg__",
         "//admin/main:__pkg__",
         "//tests:__subpackages__",

@@ -19,6 +19,8 @@ cc_library(
     deps = [
         "//admin/cli",
         "//admin/client",
+        "//admin/configure/config",
+        "//admin/configure/config:survey",
         "//lib/base",
         "//lib/base:jansson",
         "//ring/cluster",

@@ -5,7 +5,10 @@
 #include "admin/cli/table.h"
 #include "admin/client/level.h"
 #include "admin/client/tenants.h"
+#include "admin/configure/config/catalog.h"
+#include "admin/configure/config/processes.h"
 #include "admin/configure/settings/commands.h"
+#include "lib/base/minmax.h"
 #include "lib/base/number.h"
 #include "lib/base/units.h"
 
@@ -80,14 +83,49 @@ int admin_usage_main(int argc, char **argv)
 
 /* ---- quota set ---- */
 
+/* Returns the highest setting `databases` of the routers, and at least the one that a new router would get. */
+static uint64_t selectable_count(const struct admin_status *status)
+{
+    static const char name[] = "databases";
+    struct admin_config_processes processes;
+    admin_config_processes_find(status, &processes);
+    const char *stored = cluster_config_get(&processes.stored.lists[CLUSTER_FOR_ROUTERS], name);
+    uint64_t count = admin_config_number(
+        stored != NULL ? stored : admin_config_item(CLUSTER_FOR_ROUTERS, name)->preset);
+    for (size_t i = 0; i < processes.count; i++) {
+        const struct admin_setting_report *row = admin_config_row(&processes.list[i], name);
+        count = row == NULL ? count : base_max(count, admin_config_number(row->value));
+    }
+    admin_config_processes_free(&processes);
+    return count;
+}
+
+/* The number may be a typing error. But a quota may also be set before its team begins, so this refuses nothing. */
+static void unused_warn(const struct admin_view *view, uint8_t database, bool is_empty)
+{
+    const uint64_t count = selectable_count(&view->status);
+    if (database >= count)
+        admin_print(stderr,
+                    "warning: Clients cannot SELECT database %u, since the routers have %s. "
+                    "`torc-admin config set databases=%u` adds it.\n",
+                    database, admin_counted(count, "database").text, database + 1U);
+    else if (is_empty)
+        admin_print(stderr,
+                    "warning: Database %u has no keys. `torc-admin usage` shows those in use.\n",
+                    database);
+}
+
 static int quota_set(struct admin_view *view, uint8_t database, uint64_t bytes)
 {
-    uint64_t used = admin_databases_of(&view->status).bytes[database];
+    const struct admin_databases sums = admin_databases_of(&view->status);
+    const uint64_t used = sums.bytes[database];
     int code = admin_level_require(view->map.feature_level, CLUSTER_LEVEL_SAFE, "quotas");
     if (code != 0)
         return code;
     admin_json_plan(ADMIN_JSON("database", database, "bytes", used, "quota_bytes",
                                admin_json_number(bytes != 0, bytes)));
+    if (bytes != 0)
+        unused_warn(view, database, used == 0 && sums.missing_count == 0);
     if (bytes != 0 && used >= bytes)
         admin_harm(
             ADMIN_INTERRUPTS_CLIENTS,

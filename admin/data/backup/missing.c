@@ -5,6 +5,7 @@
 
 #include "admin/cli/interrupt.h"
 #include "admin/cli/wait.h"
+#include "admin/client/tenants.h"
 #include "admin/client/view.h"
 #include "admin/client/vnode_rows.h"
 #include "admin/data/backup/parts.h"
@@ -41,6 +42,7 @@ struct missing {
     struct admin_refill *refill;
     /* The verification fills these in. */
     uint64_t selected, earlier; /* The log of an earlier run has settled so many selected keys. */
+    uint64_t selected_bytes[BASE_DATABASES_MAX]; /* By the database that is to have them. */
     struct base_builder too_large, functions;
     struct admin_receipts receipts; /* Only the receipts of selected keys. */
     enum admin_functions_fate functions_fate;
@@ -104,6 +106,7 @@ static bool survey_record(void *context, const struct admin_record *record)
     if (!run->is_wanted)
         return true;
     run->selected += !record->continues;
+    run->selected_bytes[base_key_read(key).database] += key.size + record->value.size;
     if (!fits(run, record))
         admin_numbers_add(&run->too_large, run->number);
     return true;
@@ -188,6 +191,24 @@ static bool log_open(struct missing *run)
     return good;
 }
 
+/* Takes the worst case, in which all selected keys are missing. */
+static void quotas_describe(const struct missing *run, FILE *out)
+{
+    const struct admin_databases used = admin_databases_of(&run->view->status);
+    for (unsigned i = 0; i < BASE_DATABASES_MAX; i++) {
+        const uint64_t quota = run->view->map.quotas.bytes[i];
+        if (quota != 0 && run->selected_bytes[i] > 0 &&
+            used.bytes[i] + run->selected_bytes[i] >= quota)
+            admin_print(
+                out,
+                "Database %u has %s, and gets up to %s. The restore ignores its quota of %s, but "
+                "beyond that its clients cannot add data. `torc-admin quota set %u SIZE` raises "
+                "the quota.\n",
+                i, admin_bytes(used.bytes[i]).text, admin_bytes(run->selected_bytes[i]).text,
+                admin_bytes(quota).text, i);
+    }
+}
+
 static void describe(const struct missing *run, FILE *out)
 {
     const struct admin_missing_wish *wish = run->wish;
@@ -205,6 +226,7 @@ static void describe(const struct missing *run, FILE *out)
                 admin_duration(wish->shift_ms).text);
     if (takes_functions(run))
         fputs("The backup's functions come back if the cluster has none.\n", out);
+    quotas_describe(run, out);
 }
 
 static int prepare(struct missing *run)

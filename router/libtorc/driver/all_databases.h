@@ -14,7 +14,7 @@ struct libtorc_tool {
     uint64_t settings_version; /* Not 0: the loader's id names this version (lib/wire/loader.h). */
 };
 
-/* Like torc_open, but the handle publishes no keyspace notifications. */
+/* Like torc_open, but the handle publishes no keyspace notifications, and ignores quotas. */
 enum torc_status libtorc_open(const struct torc_options *options, struct libtorc_tool tool,
                               char *text, struct torc **ret_torc) TORC_MUST_CHECK;
 /* Like torc_request_new, for keys that name their databases (lib/base/key.h). */

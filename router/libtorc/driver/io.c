@@ -271,6 +271,7 @@ static void make_client(struct libtorc_io *io)
         .seed_count = io->config.seed_count,
         .request_timeout_ms = io->config.timeout_ms,
         .reports_calls = io->config.opener == LIBTORC_PROGRAM,
+        .ignores_quotas = io->config.opener != LIBTORC_PROGRAM,
         .notifies =
             io->config.opener == LIBTORC_PROGRAM ? ROUTER_NOTIFIES_WRITES : ROUTER_NOTIFIES_NOTHING,
         .silence_ms = SILENCE_MS,

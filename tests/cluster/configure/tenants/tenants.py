@@ -4,7 +4,7 @@ import time
 
 import redis
 
-from tests.cluster.lib.running import admin, admin_json, connect
+from tests.cluster.lib.running import DIR, admin, admin_json, connect
 from tests.cluster.lib.waiting import wait_until
 
 MIB = 1 << 20
@@ -45,11 +45,18 @@ assert '2,000   0  "user:"' in text and "cart" not in text and "sample" not in t
 assert "This is a sample" in admin("largest", "--time", "1ms").stdout
 
 # ---- A quota
-admin("quota", "set", "3", "2MiB", "--yes")
+assert "cannot SELECT database 16" in admin("quota", "set", "16", "1GiB").stderr
+assert "Database 4 has no keys" in admin("quota", "set", "4", "1GiB").stderr
+admin("backup", f"{DIR}/backup")
+shop.set("cart:1", "oops")
+shop.delete("cart:2")
+assert "no keys" not in admin("quota", "set", "3", "2MiB", "--yes").stderr
 wait_until(lambda: "database 3 has reached its quota of 2.0 MiB" in (error_of(lambda: shop.set("more", 1)) or ""),
            "the quota holds", 30)
 assert stored(3)["full"] and shop.get("cart:1") and plain.set("other", 1)
 assert "quota" in admin("status").stdout
+done = admin("restore", f"{DIR}/backup", "--replace", "--match", "cart:?", "--yes").stdout
+assert "quota of 2.0 MiB" in done and "quota set 3" in done and shop.mget("cart:1", "cart:2") == [b"x" * 500] * 2, done
 shop.delete(*(f"cart:{i}" for i in range(4000)))
 wait_until(lambda: error_of(lambda: shop.set("more", 1)) is None, "the database opens again", 30)
 

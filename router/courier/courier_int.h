@@ -92,7 +92,6 @@ struct router_request {
     uint16_t op_count;
     struct router_group *group; /* The group that it waits for or was sent to; NULL: none yet. */
     uint64_t created_us, deadline_us, sent_at_us;
-    uint64_t first_sent_us;        /* When the oldest copy was sent that no leader has refused. */
     uint64_t joined_us;            /* When the last operation joined the first one. 0: none has. */
     uint64_t instant;              /* As in struct router_courier_request. */
     struct router_settled settled; /* `group` had named this before that instant. */

@@ -157,8 +157,10 @@ void router_request_fail(struct router_courier *courier, struct router_request *
 
 /* ---- Waiting for an outcome ---- */
 
+enum { SECOND_US = 1000 * 1000, STEPS_PER_TIMEOUT = 4 };
+
 /* Nodes of the previous release cannot tell the outcome after the last time. A part of a long transaction shows nothing without its
- * commit, the recipient of a part of a read is no caller, and the steps of a round have a whole timeout anyway. */
+ * commit, the recipient of a part of a read is no caller, and each step of a round has a whole timeout anyway. */
 bool router_request_may_ask_outcome(const struct router_courier *courier,
                                     const struct router_request *request)
 {
@@ -182,8 +184,8 @@ bool router_request_needs_outcome(const struct router_courier *courier,
 }
 
 /* An overload may hold a write back until just before its deadline, and no estimate of the shard's queue is always right.
- * So a leader that still answers gets a whole timeout from the time at which it took the write. That includes the
- * moment after the last time, when the coordinator of a transaction gives up. */
+ * So a leader that still answers gets another whole timeout. It gets one step more, because the coordinator of a
+ * transaction gives up only after the last time. */
 static bool leader_may_yet_answer(const struct router_courier *courier,
                                   const struct router_request *request)
 {
@@ -191,7 +193,7 @@ static bool leader_may_yet_answer(const struct router_courier *courier,
     return !courier->sink.has_hard_deadlines && group != NULL &&
            group->leader != ROUTER_NO_LEADER &&
            courier->now_us - group->answered_us <= request->timeout_us / 2 &&
-           request->deadline_us <= request->first_sent_us + request->timeout_us;
+           request->extension_count <= STEPS_PER_TIMEOUT;
 }
 
 /* Returns how much longer the request waits, or 0. The wait goes by steps, since the client or the leader may leave. A
@@ -199,7 +201,6 @@ static bool leader_may_yet_answer(const struct router_courier *courier,
 static uint64_t extension_us(const struct router_courier *courier,
                              const struct router_request *request)
 {
-    enum { SECOND_US = 1000 * 1000, STEPS_PER_TIMEOUT = 4 };
     if (!may_have_run(request) || request->extension_count == ROUTER_OUTCOME_WAIT_S ||
         !router_request_may_ask_outcome(courier, request))
         return 0;

@@ -49,8 +49,6 @@ static void request_send(struct router_courier *courier, struct router_group *gr
                           last_time(courier, group, request));
         request->stamped = true;
     }
-    if (!request->in_doubt)
-        request->first_sent_us = courier->now_us;
     if (group->sent.count == 0)
         group->silent_since_us = courier->now_us;
     router_request_enter(courier, request, ROUTER_REQUEST_SENT, group);

@@ -211,8 +211,8 @@ Test(causes, a_handover_takes_little_more_than_its_election)
 Test(causes_apart, a_timeout_names_the_sync)
 {
     routed_send(0, "SET $1 x");
-    routed_hold_disk(1, ROUTED_TIMEOUT_MS * 5 / 4 +
-                            2); /* The leader answers, so the write waits longer. */
+    /* The leader answers, so the write waits longer. */
+    routed_hold_disk(1, ROUTED_TIMEOUT_MS * 9 / 4 + 2);
     EXPECT_ERROR(0);
     routed_expect("SET", WIRE_CAUSE_SYNC, 1);
 }

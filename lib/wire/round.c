@@ -17,8 +17,9 @@ bool wire_round_prepare_read(struct base_bytes value, struct wire_round_prepare 
     if (value.size < WIRE_ROUND_PREPARE_HEAD_SIZE || value.size % 2 != 0)
         return false;
     const uint8_t *head = take(&value, WIRE_ROUND_PREPARE_HEAD_SIZE).data;
-    *ret_prepare = (struct wire_round_prepare){base_get_le32(head), base_get_le32(head + 4),
-                                               base_get_le64(head + 8), value};
+    *ret_prepare =
+        (struct wire_round_prepare){base_get_le32(head), base_get_le16(head + 4),
+                                    base_get_le16(head + 6), base_get_le64(head + 8), value};
     return ret_prepare->orderer != 0;
 }
 
@@ -96,7 +97,8 @@ void wire_round_prepare_write(struct base_builder *out, const struct wire_round_
 {
     uint8_t *head = base_builder_grow(out, WIRE_ROUND_PREPARE_HEAD_SIZE);
     base_put_le32(head, prepare->orderer);
-    base_put_le32(head + 4, prepare->patience_ms);
+    base_put_le16(head + 4, prepare->patience_ms);
+    base_put_le16(head + 6, prepare->timeout_ms);
     base_put_le64(head + 8, prepare->deadline);
     base_builder_append(out, prepare->positions);
 }

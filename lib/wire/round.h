@@ -4,7 +4,7 @@
  * Each operation of a round has a *position*: its number among all operations of the round, from 0. A *cut* is a range
  * of positions that do not run. All integers are little-endian.
  *
- *     ROUND_PREPARE   u32 ordering group, u32 patience, u64 deadline, a u16 position for each further operation
+ *     ROUND_PREPARE   u32 ordering group, u16 patience, u16 timeout, u64 deadline, a u16 position for each further operation
  *     ROUND_DECIDE    u64 deadline, u16 groups, u16 cuts, each u32 group, each cut, each u64 finished round
  *     ROUND_COMMIT    u32 ordering group, a list
  *     a list          for each place: u64 router high, u64 router low, u64 number, u16 cuts, each cut
@@ -52,7 +52,8 @@ static inline bool wire_request_is_of_round(const struct wire_request *request)
 
 struct wire_round_prepare {
     uint32_t orderer;     /* The group that orders the round. */
-    uint32_t patience_ms; /* After so long, the leader asks that group about the round. */
+    uint16_t patience_ms; /* After so long, the leader asks that group about the round. */
+    uint16_t timeout_ms;  /* A group keeps the results for so long after it has run the part. */
     uint64_t deadline;    /* By that group's clock. The round gets no place after it. */
     struct base_bytes positions;
 };

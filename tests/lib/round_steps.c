@@ -25,9 +25,10 @@ struct round_step round_step_prepare(struct round_name round, uint32_t group,
     TORC_ASSERT(count <= ROUND_STEP_OPS_MAX);
     for (uint16_t i = 0; i < count; i++)
         base_put_le16(positions + 2 * i, i);
-    wire_round_prepare_write(
-        &value, &(struct wire_round_prepare){round.orderer, ROUND_STEP_PATIENCE_MS, round.deadline,
-                                             base_bytes_of(positions, 2U * count)});
+    wire_round_prepare_write(&value,
+                             &(struct wire_round_prepare){round.orderer, ROUND_STEP_PATIENCE_MS,
+                                                          ROUND_STEP_TIMEOUT_MS, round.deadline,
+                                                          base_bytes_of(positions, 2U * count)});
     struct round_step step = step_of(WIRE_OP_ROUND_PREPARE, group, round.number, &value);
     for (uint16_t i = 0; i < count; i++)
         step.ops[step.count++] = ops[i];

@@ -8,7 +8,7 @@
 
 #include "lib/wire/round.h"
 
-enum { ROUND_STEP_OPS_MAX = 16, ROUND_STEP_PATIENCE_MS = 300 };
+enum { ROUND_STEP_OPS_MAX = 16, ROUND_STEP_PATIENCE_MS = 300, ROUND_STEP_TIMEOUT_MS = 5000 };
 
 struct round_name {
     uint32_t orderer;

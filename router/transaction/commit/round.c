@@ -29,8 +29,10 @@ enum {
     PATIENCE_US_MIN = 500000,
     PATIENCE_FACTOR = 4,
     ASKING_US = 1000, /* So often a round looks whether its ordering group has answered. */
-    /* A refused transaction on several keys tries each further round for this share of the patience. */
-    REFUSED_SHARE = 4,
+    /* A refused transaction on several keys tries each further round for this long, or for so many times as long as a
+     * round takes. That must outlast the two-phase commits of all routers, or each would cause further ones. */
+    REFUSED_US_MIN = 125000,
+    REFUSED_FACTOR = 8,
     REFUSED_PAUSE_US = 20000,
     USED_SHARE_PART = 3, /* See router_rounds_are_possible. */
     CUT_COUNT_MIN = 16,  /* Each cut halves a pipeline's share of a round, down to this count. */
@@ -76,8 +78,8 @@ struct router_round {
     size_t group_count;
     bool is_late;
     bool has_news; /* An outcome has come since the last turn. */
-    uint64_t began_us, deadline_us;
-    uint64_t deadline; /* The same by the clock of the ordering group. */
+    uint64_t began_us;
+    uint64_t deadline; /* By the clock of the ordering group. It gets no place after that. */
     uint64_t patience_us;
     uint64_t late_at_us; /* For the present step. The prepare counts from its first outcome. */
     struct base_builder parts, positions; /* Arrays of those structs. */
@@ -88,7 +90,8 @@ struct router_round {
 struct router_rounds {
     struct router_round *first;
     uint64_t number_last;
-    uint64_t slowest_us;   /* From the beginning of a recent round to its decision. */
+    uint64_t
+        slowest_us; /* From the beginning of a recent round to its decision, or to its last cut. */
     uint64_t may_leave_us; /* When the next refused transaction may take a two-phase commit. */
     uint32_t finished_orderer;
     struct base_builder finished; /* The numbers of the rounds that this group may forget. */
@@ -344,7 +347,8 @@ static void round_waited(struct router *, struct router_call *call, uint64_t beg
 
 /* ---- Requests ---- */
 
-/* Sends a step whose value is in rounds->value, followed by `ops`. `call` NULL: nobody waits for the outcome. */
+/* Sends a step whose value is in rounds->value, followed by `ops`. `call` NULL: nobody waits for the outcome.
+ * Each step has a whole timeout. Otherwise a slow prepare would leave the outcome of the later steps unknown. */
 static void step_send(struct router_round *round, enum wire_op_type type, uint32_t group,
                       struct base_bytes ops, struct router_call *call, uint32_t index)
 {
@@ -360,13 +364,11 @@ static void step_send(struct router_round *round, enum wire_op_type type, uint32
     if (call != NULL)
         call->pending++;
     router_courier_add_request(
-        router->courier,
-        &(struct router_courier_request){.ops = base_builder_bytes(request),
-                                         .op_count = (uint16_t)(1 + op_count),
-                                         .deadline_us = call != NULL ? round->deadline_us
-                                                                     : router_deadline_us(router),
-                                         .call = call,
-                                         .part = index});
+        router->courier, &(struct router_courier_request){.ops = base_builder_bytes(request),
+                                                          .op_count = (uint16_t)(1 + op_count),
+                                                          .deadline_us = router_deadline_us(router),
+                                                          .call = call,
+                                                          .part = index});
     base_builder_clear(request);
     base_builder_clear(value);
 }
@@ -409,7 +411,7 @@ static void refusal_of_several_keys_note(struct router_round *round,
     const struct router *router = round->router;
     struct router_rounds *rounds = rounds_of(router);
     uint64_t waited_us = router->now_us - transaction->refused_us;
-    if (waited_us < round->patience_us / REFUSED_SHARE)
+    if (waited_us < REFUSED_US_MIN || waited_us < REFUSED_FACTOR * rounds->slowest_us)
         return;
     if (router->now_us < rounds->may_leave_us &&
         waited_us < (router_deadline_us(router) - router->now_us) / 2) {
@@ -518,7 +520,6 @@ void router_round_begin(struct router_batch *batch)
         .orderer = orderer_choose(router),
         .has_news = true,
         .began_us = router->now_us,
-        .deadline_us = router->now_us + left_us,
         .patience_us = base_earlier(router_rounds_patience_us(router), left_us),
         .late_at_us = BASE_NEVER,
         .parts = empty,
@@ -539,8 +540,9 @@ void router_round_begin(struct router_batch *batch)
         struct part *part = part_at(round, i);
         wire_round_prepare_write(
             &rounds->value,
-            &(struct wire_round_prepare){round->orderer, (uint32_t)(round->patience_us / 1000),
-                                         round->deadline, base_builder_bytes(&part->positions)});
+            &(struct wire_round_prepare){round->orderer, (uint16_t)(round->patience_us / 1000),
+                                         (uint16_t)(left_us / 1000), round->deadline,
+                                         base_builder_bytes(&part->positions)});
         step_send(round, WIRE_OP_ROUND_PREPARE, part->group, base_builder_bytes(&part->bytes),
                   &round->prepares, i);
         base_builder_fini(&part->bytes);
@@ -604,6 +606,14 @@ static int groups_compare(const void *a, const void *b)
     return base_get_le32(a) < base_get_le32(b) ? -1 : base_get_le32(a) > base_get_le32(b);
 }
 
+static void duration_note(const struct router_round *round)
+{
+    struct router_rounds *rounds = rounds_of(round->router);
+    uint64_t took_us = round->router->now_us - round->began_us;
+    rounds->slowest_us =
+        took_us > rounds->slowest_us ? took_us : rounds->slowest_us - rounds->slowest_us / 8;
+}
+
 /* A decision that is sent to a silent group would stay in doubt, and keep its keys locked. */
 static void decide(struct router_round *round)
 {
@@ -630,6 +640,8 @@ static void decide(struct router_round *round)
         rounds->finished.size = 0;
         step_send(round, WIRE_OP_ROUND_DECIDE, round->orderer, base_bytes_of(NULL, 0),
                   &round->steps, DECISION);
+    } else {
+        duration_note(round);
     }
     base_builder_fini(&cuts);
 }
@@ -637,10 +649,7 @@ static void decide(struct router_round *round)
 static void decision_take(struct router_round *round)
 {
     struct router *router = round->router;
-    struct router_rounds *rounds = rounds_of(router);
-    uint64_t took_us = router->now_us - round->began_us;
-    rounds->slowest_us =
-        took_us > rounds->slowest_us ? took_us : rounds->slowest_us - rounds->slowest_us / 8;
+    duration_note(round);
     round->state = round->decision.type == ROUTER_UNKNOWN ? IN_DOUBT : COMMITTING;
     round->is_late = false;
     round->late_at_us = router->now_us + round->patience_us / 2;

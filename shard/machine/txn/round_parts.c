@@ -6,9 +6,10 @@
  * the run, and a run that is too much work for one entry continues in the next. The locks hide a half-run part.
  *
  * A row: u8 version, u8 zero, u16 operations, u16 operations that have had their turn, u16 results, u32 size of the
- * operations, u32 zero, u64 since, u64 last time of the prepare, the age, a u16 position for each operation, the
+ * operations, u32 zero, u64 since, u64 timeout in ms, the age, a u16 position for each operation, the
  * operations with their stored keys, the results so far.
  */
+#include "lib/base/hlc.h"
 #include "lib/base/mutant.h"
 #include "shard/machine/state/settings.h"
 #include "shard/machine/txn/rounds_int.h"
@@ -25,7 +26,7 @@ enum {
 
 struct part {
     uint16_t op_count, passed_count, result_count;
-    uint64_t since, last_time;
+    uint64_t since, timeout_ms;
     struct txn_age age; /* Its time is the round's deadline. */
     struct base_bytes positions, ops, results;
 };
@@ -38,7 +39,7 @@ static struct part part_read(struct base_bytes row)
                         .passed_count = base_get_le16(row.data + 4),
                         .result_count = base_get_le16(row.data + 6),
                         .since = base_get_le64(row.data + 16),
-                        .last_time = base_get_le64(row.data + 24),
+                        .timeout_ms = base_get_le64(row.data + 24),
                         .age = txn_age_read(row.data + 32)};
     part.positions = base_bytes_of(row.data + ROW_HEAD_SIZE, 2 * (size_t)part.op_count);
     part.ops =
@@ -60,7 +61,7 @@ static struct base_builder part_write(const struct shard_machine *machine, const
     base_put_le16(head + 6, part->result_count);
     base_put_le64(head + 8, part->ops.size);
     base_put_le64(head + 16, part->since);
-    base_put_le64(head + 24, part->last_time);
+    base_put_le64(head + 24, part->timeout_ms);
     txn_age_write(head + 32, &part->age);
     base_builder_append(&row, part->positions);
     base_builder_append(&row, part->ops);
@@ -173,8 +174,9 @@ enum torc_status shard_round_part_load(struct shard_machine *machine, struct bas
         value.size < ROW_HEAD_SIZE + 2 * op_count + base_get_le32(value.data + 8))
         return TORC_DAMAGED;
     const struct part part = part_read(value);
-    if (part.since > machine->state.clock || part.result_count > part.passed_count ||
-        part.passed_count > part.op_count || !stored_ops_fit(machine, &part))
+    if (part.since > machine->state.clock || part.timeout_ms > UINT16_MAX ||
+        part.result_count > part.passed_count || part.passed_count > part.op_count ||
+        !stored_ops_fit(machine, &part))
         return TORC_DAMAGED;
     base_builder_append(&row.bytes, value);
     part_lock(machine, &row);
@@ -349,7 +351,7 @@ enum torc_status shard_round_prepare_run(struct shard_run *run, const struct wir
     }
     const struct part part = {.op_count = (uint16_t)(admission.positions.size / 2),
                               .since = run->clock,
-                              .last_time = request->last_time,
+                              .timeout_ms = prepare.timeout_ms,
                               .age = {prepare.deadline, request->client.high, request->client.low,
                                       step.b | WIRE_ROUND_BIT},
                               .positions = base_builder_bytes(&admission.positions),
@@ -442,8 +444,8 @@ static enum torc_status part_run(struct shard_run *run, struct shard_round_row *
         row->has_begun = part.passed_count > 0;
         return TORC_FULL;
     }
-    record.last_time = part.last_time;
-    if (record.last_time >= run->entry_clock && part.result_count > 0 &&
+    record.last_time = run->entry_clock + base_hlc_from_ms(part.timeout_ms);
+    if (part.result_count > 0 &&
         !round_record_find(machine, &attempt, run->entry_clock, &(struct shard_record){0}))
         shard_records_add(&machine->records, &record);
     shard_round_part_drop(run, &attempt);

@@ -27,11 +27,12 @@ static struct base_bytes first_bytes(size_t size)
 
 Test(wire_round, a_prepare_needs_its_head_whole_positions_and_an_orderer)
 {
-    struct wire_round_prepare read, written = {3, 500, UINT64_MAX, base_bytes_of("\1\0\7\0", 4)};
+    struct wire_round_prepare read,
+        written = {3, 500, 50000, UINT64_MAX, base_bytes_of("\1\0\7\0", 4)};
     wire_round_prepare_write(&out, &written);
     cr_assert(wire_round_prepare_read(first_bytes(out.size), &read));
-    cr_assert(read.orderer == 3 && read.patience_ms == 500 && read.deadline == UINT64_MAX &&
-              base_bytes_equal(read.positions, written.positions));
+    cr_assert(read.orderer == 3 && read.patience_ms == 500 && read.timeout_ms == 50000 &&
+              read.deadline == UINT64_MAX && base_bytes_equal(read.positions, written.positions));
     for (size_t size = 0; size < out.size; size++)
         cr_assert_eq(wire_round_prepare_read(first_bytes(size), &read), size == 16 || size == 18);
     out.data[0] = 0;

@@ -205,6 +205,26 @@ Test(round, transactions_that_leave_the_rounds_share_a_commit)
     cr_assert_geq(largest, 2);
 }
 
+/* The two-phase commits of those that leave would be as slow, and would make the next ones leave. */
+Test(round, slow_rounds_keep_their_refused_transactions_for_longer)
+{
+    struct router_transactions *all = router_transactions_of(routed.router);
+    all->crowded_until_us = 0;
+    trio_disk_hold(routed.trio, 3, true);
+    routed_send(2, "MSET $3 100 $2 100");
+    routed_run(10);
+    all->crowded_until_us = BASE_NEVER;
+    routed_send(0, "MSET $1 1 $2 1");
+    for (int i = 0; i < 6; i++) {
+        routed_hold_disk(2, 60);
+        routed_run(2);
+        for (const struct router_transaction *at = all->first; at != NULL; at = at->next)
+            cr_assert_not(at->avoids_company);
+    }
+    trio_disk_hold(routed.trio, 3, false);
+    EXPECT_WITHIN(0, 50, "+OK\r\n");
+}
+
 Test(round, a_pipeline_of_single_writes_and_reads_of_several_keys_is_one_round)
 {
     routed_send(0, "SET $1 1" THEN "MGET $1 $2" THEN "SET $3 1");
@@ -244,6 +264,21 @@ Test(round, a_shard_that_is_lost_after_its_prepare_fails_only_its_commands_and_r
     trio_start(routed.trio, 3);
     routed_run(3000);
     cr_assert_str_eq(routed_ask(2, "GET $3"), "$1\r\n1\r\n");
+}
+
+/* The prepare takes most of the command's second, and the decision or the commit takes more than the rest. */
+Test(round, each_step_has_a_whole_timeout)
+{
+    for (uint32_t slow = 1; slow <= 3; slow += 2) {
+        routed_send(0, "MSET $2 1 $3 1");
+        trio_disk_hold(routed.trio, 2, true);
+        routed_hold_disk(3, 800);
+        trio_disk_hold(routed.trio, 2, false);
+        run_until_row(2, 'e');
+        routed_hold_disk(slow, 400);
+        EXPECT_REPLY(0, "+OK\r\n");
+        routed_run(2500);
+    }
 }
 
 Test(round, a_decision_in_doubt_is_unknown_and_takes_effect_in_all_shards)

@@ -177,6 +177,20 @@ static const char *value_of(const char *key)
 
 /* ---- The order ---- */
 
+/* Under overload, a part may run after the deadline of its prepare, and its router may ask later still. */
+Test(machine_rounds, results_are_kept_for_a_timeout_after_the_run)
+{
+    PREPARE(own(1), "p", op_append("k", "a"));
+    PREPARE(own(2), "p", op_append("k", "b"));
+    cr_assert(decide(own(1)) == 1 && decide(own(2)) == 2);
+    fixture_sleep(&fixture, 60000);
+    cr_assert_eq(commit(own(2)).result_count, 1);
+    fixture_sleep(&fixture, ROUND_STEP_TIMEOUT_MS - 1);
+    cr_assert_eq(commit(own(1)).result_count, 1);
+    fixture_sleep(&fixture, 2);
+    cr_assert_eq(commit(own(1)).result_count, 0);
+}
+
 /* The commit of the later round runs both, and the earlier one finds its results afterwards. */
 Test(machine_rounds, parts_run_in_the_order_of_their_places)
 {

@@ -1,5 +1,5 @@
 /*
- * settled.pml -- a read of two keys in one round (docs/understand/reads.md#several-shards-in-one-round).
+ * settled.pml -- a read of two keys in one round (docs/understand/reads.md#reads-of-several-shards).
  *
  * Two shards have two keys, each in a vnode of its own. A shard is one log here: the models of consensus show that
  * its replicas act as one, and that a read of one shard is linearizable. The shards' clocks are unrelated.

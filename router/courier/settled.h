@@ -1,6 +1,6 @@
 /*
  * router/courier/settled -- tells whether the keys of an answer already had their values at an earlier instant
- * (docs/understand/reads.md#several-shards-in-one-round).
+ * (docs/understand/reads.md#reads-of-several-shards).
  *
  * Each reply names its group's settled clock: every later change of a key gets a higher version. Take a settled clock
  * that the courier had heard before some instant, and a linearizable read that began after that instant. If no version

@@ -174,7 +174,7 @@ struct shard_machine_info {
 };
 void shard_machine_info(const struct shard_machine *machine, struct shard_machine_info *ret_info);
 
-/* The promise of a reply about the versions of later changes (docs/understand/reads.md#several-shards-in-one-round). */
+/* The promise of a reply about the versions of later changes (docs/understand/reads.md#reads-of-several-shards). */
 struct shard_settled {
     uint64_t clock;          /* Every change from now on gives its key a higher version, */
     uint64_t unversioned_at; /* or else changes this value. */

@@ -112,11 +112,10 @@ void router_command_note_late(struct router *router, const struct router_call *c
     router_health_note_late(router->courier, group, may_write(call));
 }
 
-/* The router may have got the raised map since that refusal. */
+/* Only the router's own refusal has a reason with this status. The router may have got the raised map since. */
 static bool asks_for_upgrade(const struct router_outcome *outcome)
 {
-    return outcome->status == TORC_UNSUPPORTED && outcome->reason != NULL &&
-           strcmp(outcome->reason, ROUTER_NEEDS_UPGRADE) == 0;
+    return outcome->status == TORC_UNSUPPORTED && outcome->reason != NULL;
 }
 
 /* Appends the beginning of the error. Returns whether the command may have changed something. */

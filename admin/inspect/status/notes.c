@@ -79,6 +79,7 @@ static void idle_note(const struct admin_status *status, const struct cluster_ma
  * beside idle CPUs, which name a command, come first. */
 static void pacing_notes(const struct admin_status *status, struct admin_health *health)
 {
+    const size_t others = health->note_count;
     json_t *list = admin_pacing_json(status);
     for (enum monitor_limit limit = 0; limit < MONITOR_LIMIT_COUNT; limit++) {
         const char *name = monitor_limit_name(limit);
@@ -91,6 +92,7 @@ static void pacing_notes(const struct admin_status *status, struct admin_health 
             }
         }
     }
+    health->pacing_note_count = health->note_count - others;
     json_decref(list);
 }
 

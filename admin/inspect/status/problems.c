@@ -78,7 +78,8 @@ struct admin_about admin_about_outage(struct admin_about about)
 void admin_health_clear(struct admin_health *health)
 {
     health->state = ADMIN_HEALTHY;
-    health->count = health->left_out = health->kind_count = health->note_count = 0;
+    health->count = health->left_out = health->kind_count = 0;
+    health->note_count = health->pacing_note_count = 0;
 }
 
 static void add_distinct(uint32_t *list, size_t *count, size_t count_max, uint32_t number)

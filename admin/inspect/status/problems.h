@@ -126,6 +126,7 @@ struct admin_health { /* It is large: keep it in static memory. */
     char notes[ADMIN_NOTES_MAX][ADMIN_NOTE_SIZE];
     const char *note_formats[ADMIN_NOTES_MAX];
     size_t note_count;
+    size_t pacing_note_count; /* These come last. */
 };
 
 /* Everything about a problem but its text. */

@@ -241,7 +241,8 @@ static void verdict_add(json_t *state, const struct admin_status *status)
     admin_verdict_init(&verdict, status);
     for (size_t i = 0; i < health->count; i++)
         json_array_append_new(problems, problem_json(&health->problems[i]));
-    for (size_t i = 0; i < health->note_count; i++)
+    /* Pacing has a card of its own. */
+    for (size_t i = 0; i < health->note_count - health->pacing_note_count; i++)
         json_array_append_new(notes, admin_console_text(health->notes[i]));
     for (size_t i = 0; i < json_array_size(verdict.warnings); i++)
         json_array_append_new(

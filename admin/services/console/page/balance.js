@@ -40,11 +40,11 @@ function excessTile(title, field) {
 }
 
 /** @param {import("./types.js").Balancer} balancer */
-function balancerParts({ mode, by, tolerance_percent: tolerance, after_ms: afterMs, window, text, recommendation }) {
+function balancerParts({ mode, by, tolerance_percent: tolerance, after_ms: afterMs, window, state, text, recommendation }) {
   if (mode === "off") return remark("`torc-admin balance recommend` shows here what it would do, and `torc-admin balance on` lets it act.");
   const hours = window === null ? "" : `, in the window ${window} UTC`;
   return [
-    recommendation && text.includes(recommendation.text) ? null : el("p", sentence(`${text}.`)),
+    recommendation && state === "recommends" ? null : el("p", sentence(`${text}.`)),
     recommendation && el("p", [el("b", "Recommendation: "), `${recommendation.text}.`]),
     el("p.faint", `By ${by}, when a shard or node has been more than ${tolerance} % above its share for ${duration(afterMs)}${hours}.`),
   ];

@@ -71,8 +71,7 @@ function settingsCard(texts) {
 
 /** @param {import("./types.js").Cluster} cluster */
 export function showProblems(cluster) {
-  const { causes, problems_left_out: leftOut, warnings, pacing, settings } = cluster;
-  const notes = cluster.notes.filter((note) => !pacing.some(({ text }) => text.startsWith(note)));
+  const { causes, problems_left_out: leftOut, warnings, notes, pacing, settings } = cluster;
   show("problems", [
     ...causes.map((cause) => card(cause, cluster)),
     leftOut === 0 ? null : remark(`${count(leftOut)} further problems of these kinds are not listed.`),

@@ -127,8 +127,8 @@
  * @typedef {{title: string, state: string, began_ms: number, step: string, text: string, hint: string, blocked: boolean,
  *   bytes_left: number | null, left_ms: number | null, percent: number | null, is_under_way: boolean}} Order
  *   As in `torc-admin status --json`.
- * @typedef {{mode: string, by: string, tolerance_percent: number, after_ms: number, window: string | null, text: string,
- *   recommendation: Decision | null}} Balancer As in `torc-admin status --json`.
+ * @typedef {{mode: string, by: string, tolerance_percent: number, after_ms: number, window: string | null, state: string | null,
+ *   text: string, recommendation: Decision | null}} Balancer As in `torc-admin status --json`.
  */
 
 /**

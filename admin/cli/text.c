@@ -5,6 +5,8 @@
 
 #include "lib/base/units.h"
 
+thread_local char admin_why[ADMIN_TEXT_SIZE];
+
 struct admin_text admin_text(const char *format, ...)
 {
     struct admin_text text;

@@ -47,6 +47,9 @@ bool admin_fail_into(char *failure, size_t failure_size, const char *format, ...
 /* Keeps the first failure, since later ones mostly follow from it. */
 #define ADMIN_FAIL_FIRST(array, ...)                                                               \
     ((void)((array)[0] == '\0' && ADMIN_FAIL_INTO(array, __VA_ARGS__)))
+/* Takes the reason from a function that fails into a buffer, as those of lib/ do. Like errno, it must be used at once:
+ * `if (net_key_file_read(path, admin_why, &pair) != TORC_OK) return admin_fail("%s", admin_why);` */
+extern thread_local char admin_why[ADMIN_TEXT_SIZE];
 /* Stores a text with '?' for all but printable ASCII. An object store's bytes are fit for neither a terminal nor JSON. */
 void admin_store_printable(char *field, size_t field_size, const char *text);
 

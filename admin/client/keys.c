@@ -54,7 +54,6 @@ static int take_profile(const char *profile, struct admin_key_options *given)
 int admin_keys_load(const char *dev_dir)
 {
     struct admin_key_options given = admin_key_options;
-    char error[NET_KEY_ERROR_SIZE];
     struct admin_text dev_key, dev_cluster;
     key_path[0] = '\0';
     if (dev_dir != NULL && given.profile != NULL)
@@ -85,8 +84,8 @@ int admin_keys_load(const char *dev_dir)
                             given.key_file == NULL ? "--key-file (or TORC_KEY_FILE)"
                                                    : "--cluster-file (or TORC_CLUSTER_FILE)");
     if (net_keys_load(given.key_file, given.cluster_file, (enum net_rollout)(rollout[0] - '0'),
-                      error, &keys) != TORC_OK)
-        return admin_refuse("%s", error);
+                      admin_why, &keys) != TORC_OK)
+        return admin_refuse("%s", admin_why);
     ADMIN_STORE(key_path, "%s", given.key_file);
     return 0;
 }

@@ -145,7 +145,7 @@ int admin_dev_restart_main(int argc, char **argv)
     int code = dev_open(&usage, argc, argv, &dev);
     if (code >= 0)
         return code;
-    char reason[ADMIN_CONTROL_TEXT_SIZE];
+    struct admin_text reason;
     size_t index = admin_dev_find(&dev, argv[1]);
     if (index == SIZE_MAX)
         return admin_refuse(
@@ -157,13 +157,13 @@ int admin_dev_restart_main(int argc, char **argv)
         code = admin_dev_check_settings(&dev, index);
     if (code != 0)
         return code;
-    if (admin_supervisor_ask(&dev, request.text, ASK_RESTART_MS, reason) != 0) {
-        if (reason[0] == '\0')
+    if (admin_supervisor_ask(&dev, request.text, ASK_RESTART_MS, &reason) != 0) {
+        if (reason.text[0] == '\0')
             return admin_fail(
                 "no supervisor runs in %s, so nothing can be restarted; `torc-admin dev up` "
                 "starts everything (after `torc-admin dev down`, if processes still run)",
                 dev.dir);
-        return admin_fail("restart %s: %s", argv[1], reason);
+        return admin_fail("restart %s: %s", argv[1], reason.text);
     }
     if (admin_dev_wait_process(&dev, index, admin_now_ms() + RESTART_READY_MS) != 0)
         return 1;
@@ -205,8 +205,8 @@ int admin_dev_down_main(int argc, char **argv)
     int code = dev_open(&usage, argc, argv, &dev);
     if (code >= 0)
         return code;
-    char reason[ADMIN_CONTROL_TEXT_SIZE];
-    bool asked = admin_supervisor_ask(&dev, "down", ASK_DOWN_MS, reason) == 0;
+    struct admin_text reason;
+    bool asked = admin_supervisor_ask(&dev, "down", ASK_DOWN_MS, &reason) == 0;
     /* The supervisor answers shortly before it releases the lock. */
     struct admin_wait wait = admin_wait_for(asked ? ADMIN_STOP_MS_MAX : 0, 10 /* pause_ms */);
     int lock_fd = admin_supervisor_lock(&dev);
@@ -215,7 +215,7 @@ int admin_dev_down_main(int argc, char **argv)
     if (lock_fd < 0)
         return admin_fail("the supervisor of %s does not exit: %s; wait a little, and run "
                           "`torc-admin dev down` again",
-                          dev.dir, reason[0] == '\0' ? "it does not answer" : reason);
+                          dev.dir, reason.text[0] == '\0' ? "it does not answer" : reason.text);
     bool orphans = orphans_end(&dev);
     close(lock_fd);
     if (asked)

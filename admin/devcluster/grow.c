@@ -90,15 +90,15 @@ static int plan(struct growth *job)
 
 static int reload_supervisor(const struct admin_dev *dev)
 {
-    char reason[ADMIN_CONTROL_TEXT_SIZE];
-    if (admin_supervisor_ask(dev, "reload", ASK_MS, reason) == 0)
+    struct admin_text reason;
+    if (admin_supervisor_ask(dev, "reload", ASK_MS, &reason) == 0)
         return 0;
-    if (reason[0] == '\0')
+    if (reason.text[0] == '\0')
         return admin_fail("no supervisor runs in %s; `torc-admin dev up` starts the cluster",
                           dev->dir);
     return admin_fail("the supervisor cannot add nodes: %s. Run `torc-admin dev down` and "
                       "`torc-admin dev up` first",
-                      reason);
+                      reason.text);
 }
 
 static int format_new(struct growth *job)

@@ -192,14 +192,14 @@ static bool was_killed(pid_t pid)
 
 int admin_dev_ensure_process(const struct admin_dev *dev, size_t index)
 {
-    char reason[ADMIN_CONTROL_TEXT_SIZE];
+    struct admin_text reason;
     struct admin_run run;
     admin_run_load(dev, &run);
     if (admin_run_alive(dev, &run, index) && !was_killed(run.processes[index].pid))
         return 0;
     struct admin_text name = admin_dev_name(dev, index);
-    if (admin_supervisor_ask(dev, admin_text("restart %s", name.text).text, ASK_MS, reason) != 0)
-        return admin_fail("the supervisor does not start %s: %s", name.text, reason);
+    if (admin_supervisor_ask(dev, admin_text("restart %s", name.text).text, ASK_MS, &reason) != 0)
+        return admin_fail("the supervisor does not start %s: %s", name.text, reason.text);
     return 0;
 }
 
@@ -216,11 +216,11 @@ static void former_nodes_stop(const struct admin_dev *dev, const struct cluster_
     struct admin_run run;
     admin_run_load(dev, &run);
     for (uint32_t i = 0; i < dev->node_count; i++) {
-        char reason[ADMIN_CONTROL_TEXT_SIZE];
+        struct admin_text reason;
         if (!has_left(map, admin_dev_node_id(dev, i)) || !admin_run_alive(dev, &run, i))
             continue;
         struct admin_text name = admin_dev_name(dev, i);
-        if (admin_supervisor_ask(dev, admin_text("stop %s", name.text).text, ASK_MS, reason) == 0)
+        if (admin_supervisor_ask(dev, admin_text("stop %s", name.text).text, ASK_MS, &reason) == 0)
             printf("%s has left the cluster, and stays down\n", name.text);
     }
 }

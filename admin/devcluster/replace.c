@@ -80,11 +80,11 @@ static int check_cluster(struct replacement *job)
 
 static int tell_supervisor(const struct replacement *job, const char *verb)
 {
-    char reason[ADMIN_CONTROL_TEXT_SIZE];
+    struct admin_text reason;
     struct admin_text request = admin_text("%s %s", verb, job->name);
-    return admin_supervisor_ask(&job->dev, request.text, ASK_MS, reason) == 0
+    return admin_supervisor_ask(&job->dev, request.text, ASK_MS, &reason) == 0
                ? 0
-               : admin_fail("%s: %s", request.text, reason);
+               : admin_fail("%s: %s", request.text, reason.text);
 }
 
 static int format_anew(struct replacement *job, const struct admin_binaries *binaries)

@@ -37,7 +37,6 @@ static int make_keys(const struct admin_dev *dev)
 static int make_certificates(const struct admin_dev *dev)
 {
     static const char *const hosts[] = {"localhost", "127.0.0.1", "::1", NULL};
-    char text[TLS_TEXT_SIZE];
     const struct admin_text ca_cert = admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT);
     const struct admin_text ca_key = admin_dev_file_path(dev, ADMIN_SECURE_CA_KEY);
     const struct admin_text cert = admin_dev_file_path(dev, ADMIN_SECURE_TLS_CERT);
@@ -46,13 +45,14 @@ static int make_certificates(const struct admin_dev *dev)
                                  router = {cert.text, key.text};
     if ((access(ca_cert.text, F_OK) != 0 || access(ca_key.text, F_OK) != 0) &&
         tls_issue_authority(&authority, admin_text("torc dev %s", dev->cluster).text, ADMIN_CA_DAYS,
-                            text) != TORC_OK)
-        return admin_fail("%s", text);
+                            admin_why) != TORC_OK)
+        return admin_fail("%s", admin_why);
     enum torc_status status =
-        tls_issue_server(&router, &authority, hosts, ADMIN_CERTIFICATE_DAYS, text);
+        tls_issue_server(&router, &authority, hosts, ADMIN_CERTIFICATE_DAYS, admin_why);
     if (status == TORC_INVALID)
-        return admin_fail("%s; delete %s, and the next start makes a new CA", text, ca_cert.text);
-    return status == TORC_OK ? 0 : admin_fail("%s", text);
+        return admin_fail("%s; delete %s, and the next start makes a new CA", admin_why,
+                          ca_cert.text);
+    return status == TORC_OK ? 0 : admin_fail("%s", admin_why);
 }
 
 int admin_secure_make_files(const struct admin_dev *dev)
@@ -74,11 +74,10 @@ static bool password_read(const struct admin_dev *dev, char password[ADMIN_PASSW
 /* The file has no line end, so that programs can take all of it. */
 static int password_write(const struct admin_dev *dev, const char *password)
 {
-    char error[NET_KEY_ERROR_SIZE];
     struct admin_text path = admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD);
-    enum torc_status status = net_small_file_replace(path.text, base_bytes_text(password),
-                                                     S_IRUSR | S_IWUSR, NULL /* owner */, error);
-    return status == TORC_OK ? 0 : admin_fail("%s", error);
+    enum torc_status status = net_small_file_replace(
+        path.text, base_bytes_text(password), S_IRUSR | S_IWUSR, NULL /* owner */, admin_why);
+    return status == TORC_OK ? 0 : admin_fail("%s", admin_why);
 }
 
 /* ---- The access record ---- */

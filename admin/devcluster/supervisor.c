@@ -117,16 +117,16 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
 }
 
 static struct admin_process recorder_start(const struct admin_supervisor_plan *plan,
-                                           const char *log, char *ret_error, size_t error_size)
+                                           const char *log, struct admin_text *ret_error)
 {
     struct admin_text archive = admin_dev_file_path(plan->dev, ADMIN_DEV_ARCHIVE);
     const char *argv[] = {plan->admin_binary, "history", "record", archive.text,   "--every", "1s",
                           "--keep",           "1d",      "--dir",  plan->dev->dir, NULL};
-    return admin_process_start((char *const *)(uintptr_t)argv, log, ret_error, error_size);
+    return admin_process_start((char *const *)(uintptr_t)argv, log, ret_error);
 }
 
 static struct admin_process server_start(struct supervisor *supervisor, size_t index,
-                                         const char *log, char *ret_error, size_t error_size)
+                                         const char *log, struct admin_text *ret_error)
 {
     const struct admin_supervisor_plan *plan = supervisor->plan;
     bool router = admin_dev_is_router(supervisor->dev, index);
@@ -149,20 +149,18 @@ static struct admin_process server_start(struct supervisor *supervisor, size_t i
     }
     argv[argc] = NULL;
     supervisor->run.http_ports[index] = port;
-    return admin_process_start((char *const *)(uintptr_t)argv, log, ret_error, error_size);
+    return admin_process_start((char *const *)(uintptr_t)argv, log, ret_error);
 }
 
 /* Starts process `index`. Returns false and writes the reason if that fails. */
-static bool process_start(struct supervisor *supervisor, size_t index, char *ret_error,
-                          size_t error_size)
+static bool process_start(struct supervisor *supervisor, size_t index, struct admin_text *ret_error)
 {
     struct admin_text log = admin_dev_path(supervisor->dev, index, ".log");
     supervisor->has_run[index] = true;
     supervisor->respawn_at_ms[index] = BASE_NEVER;
-    supervisor->run.processes[index] =
-        admin_dev_is_recorder(supervisor->dev, index)
-            ? recorder_start(supervisor->plan, log.text, ret_error, error_size)
-            : server_start(supervisor, index, log.text, ret_error, error_size);
+    supervisor->run.processes[index] = admin_dev_is_recorder(supervisor->dev, index)
+                                           ? recorder_start(supervisor->plan, log.text, ret_error)
+                                           : server_start(supervisor, index, log.text, ret_error);
     admin_run_store(supervisor->dev, &supervisor->run);
     return supervisor->run.processes[index].pid != 0;
 }
@@ -201,41 +199,33 @@ static void children_reap(struct supervisor *supervisor)
 
 static void respawn_due(struct supervisor *supervisor)
 {
-    char error[PATH_MAX + 128];
+    struct admin_text error;
     for (size_t i = 0; i < admin_dev_process_count(supervisor->dev); i++) {
-        if (supervisor->respawn_at_ms[i] <= admin_now_ms() &&
-            !process_start(supervisor, i, error, sizeof(error)))
-            say("%s", error);
+        if (supervisor->respawn_at_ms[i] <= admin_now_ms() && !process_start(supervisor, i, &error))
+            say("%s", error.text);
     }
 }
 
-/* Handles "stop s1", and writes the answer. Returns the index of the process, or SIZE_MAX. */
-static size_t stop(struct supervisor *supervisor, const char *name, char *answer,
-                   size_t answer_size)
+/* Handles "stop s1". Returns the index of the process, or SIZE_MAX with the reason in `answer`. */
+static size_t stop(struct supervisor *supervisor, const char *name, struct admin_text *answer)
 {
     size_t index = admin_dev_find(supervisor->dev, name);
     if (index == SIZE_MAX) {
-        admin_store(answer, answer_size,
-                    "there is no process %.40s; `torc-admin dev ps` lists them", name);
+        *answer = admin_text("there is no process %.40s; `torc-admin dev ps` lists them", name);
         return index;
     }
     admin_supervisor_stop(supervisor->dev, &supervisor->run, index, stderr);
     supervisor->respawn_at_ms[index] = BASE_NEVER;
-    admin_store(answer, answer_size, "ok");
     return index;
 }
 
-/* Handles "restart s1": ends the process if it runs, then starts it. Writes the answer. */
-static void restart(struct supervisor *supervisor, const char *name, char *answer,
-                    size_t answer_size)
+/* Handles "restart s1": ends the process if it runs, then starts it. Only a failure changes `answer`. */
+static void restart(struct supervisor *supervisor, const char *name, struct admin_text *answer)
 {
-    size_t index = stop(supervisor, name, answer, answer_size);
+    size_t index = stop(supervisor, name, answer);
     bool again = index != SIZE_MAX && supervisor->has_run[index];
-    if (index != SIZE_MAX && process_start(supervisor, index, answer, answer_size)) {
-        if (again)
-            say("%s started again (pid %d)", name, (int)supervisor->run.processes[index].pid);
-        admin_store(answer, answer_size, "ok");
-    }
+    if (index != SIZE_MAX && process_start(supervisor, index, answer) && again)
+        say("%s started again (pid %d)", name, (int)supervisor->run.processes[index].pid);
 }
 
 /* The router and the recorder have the indexes behind the nodes, so a new node moves them up. */
@@ -273,7 +263,8 @@ static const char *reload(struct supervisor *supervisor)
 /* Answers one request on DIR/control. Returns true if the supervisor should end. */
 static bool control_serve(struct supervisor *supervisor)
 {
-    char request[64], answer[ADMIN_CONTROL_TEXT_SIZE];
+    char request[64];
+    struct admin_text answer = {"ok"};
     int fd = accept4(supervisor->control_fd, NULL, NULL, SOCK_CLOEXEC);
     if (fd < 0)
         return false;
@@ -286,19 +277,18 @@ static bool control_serve(struct supervisor *supervisor)
     bool down = strcmp(request, "down") == 0;
     if (down) {
         admin_supervisor_stop(supervisor->dev, &supervisor->run, SIZE_MAX, stderr);
-        ADMIN_STORE(answer, "ok");
     } else if (strncmp(request, "restart ", 8) == 0) {
-        restart(supervisor, request + 8, answer, sizeof(answer));
+        restart(supervisor, request + 8, &answer);
     } else if (strcmp(request, "reload") == 0) {
-        ADMIN_STORE(answer, "%s", reload(supervisor));
+        answer = admin_text("%s", reload(supervisor));
     } else if (strncmp(request, "stop ", 5) == 0) {
-        stop(supervisor, request + 5, answer, sizeof(answer));
+        stop(supervisor, request + 5, &answer);
     } else {
-        ADMIN_STORE(answer,
-                    "the supervisor knows only 'stop ID', 'restart ID', 'reload' and 'down'");
+        answer =
+            admin_text("the supervisor knows only 'stop ID', 'restart ID', 'reload' and 'down'");
     }
     admin_run_store(supervisor->dev, &supervisor->run);
-    send(fd, answer, strlen(answer), MSG_NOSIGNAL);
+    send(fd, answer.text, strlen(answer.text), MSG_NOSIGNAL);
     close(fd);
     return down;
 }
@@ -336,16 +326,15 @@ static void supervise(struct supervisor *supervisor)
  * caller. */
 static bool processes_start(struct supervisor *supervisor, int report_fd)
 {
-    char error[PATH_MAX + 128] = "";
+    struct admin_text error = {""};
     for (size_t i = 0; i <= supervisor->dev->node_count; i++) {
-        if (!supervisor->plan->stays_down[i] &&
-            !process_start(supervisor, i, error, sizeof(error))) {
+        if (!supervisor->plan->stays_down[i] && !process_start(supervisor, i, &error)) {
             admin_supervisor_stop(supervisor->dev, &supervisor->run, SIZE_MAX, stderr);
             break;
         }
     }
-    const char *text = error[0] == '\0' ? "ok" : error;
-    return send(report_fd, text, strlen(text), MSG_NOSIGNAL) > 0 && error[0] == '\0';
+    const char *text = error.text[0] == '\0' ? "ok" : error.text;
+    return send(report_fd, text, strlen(text), MSG_NOSIGNAL) > 0 && error.text[0] == '\0';
 }
 
 /* Runs in the forked process. `report_fd` is its end of the socket pair. */
@@ -467,9 +456,9 @@ pid_t admin_supervisor_start(const struct admin_supervisor_plan *plan, int lock_
 }
 
 int admin_supervisor_ask(const struct admin_dev *dev, const char *request, unsigned timeout_ms,
-                         char ret_reason[ADMIN_CONTROL_TEXT_SIZE])
+                         struct admin_text *ret_reason)
 {
-    ret_reason[0] = '\0';
+    ret_reason->text[0] = '\0';
     int fd = control_open(dev, false);
     if (fd < 0)
         return 1;
@@ -478,15 +467,15 @@ int admin_supervisor_ask(const struct admin_dev *dev, const char *request, unsig
     ssize_t size = send(fd, request, strlen(request), MSG_NOSIGNAL);
     if (size > 0) {
         do { /* Because of the time limit, the system does not restart recv after a signal. */
-            size = recv(fd, ret_reason, ADMIN_CONTROL_TEXT_SIZE - 1, 0);
+            size = recv(fd, ret_reason->text, ADMIN_TEXT_SIZE - 1, 0);
         } while (size < 0 && errno == EINTR);
     }
     int error = errno;
     close(fd);
     if (size > 0)
-        ret_reason[size] = '\0';
+        ret_reason->text[size] = '\0';
     else
-        admin_store(ret_reason, ADMIN_CONTROL_TEXT_SIZE, "the supervisor did not answer%s%s",
-                    size < 0 ? ": " : "", size < 0 ? strerror(error) : "");
-    return strcmp(ret_reason, "ok") == 0 ? 0 : 1;
+        *ret_reason = admin_text("the supervisor did not answer%s%s", size < 0 ? ": " : "",
+                                 size < 0 ? strerror(error) : "");
+    return strcmp(ret_reason->text, "ok") == 0 ? 0 : 1;
 }

@@ -17,7 +17,7 @@
 #include "admin/cli/options.h"
 #include "admin/devcluster/run_file.h"
 
-enum { ADMIN_STOP_MS_MAX = 10000, ADMIN_CONTROL_TEXT_SIZE = 512 };
+enum { ADMIN_STOP_MS_MAX = 10000 };
 
 /* The processes to run, and how. Borrowed. */
 struct admin_supervisor_plan {
@@ -45,7 +45,7 @@ pid_t admin_supervisor_start(const struct admin_supervisor_plan *plan, int lock_
 /* Sends one request to the supervisor, and waits at most timeout_ms for the answer. Returns 0, or 1
  * with the reason. The reason is "" if no supervisor runs. */
 int admin_supervisor_ask(const struct admin_dev *dev, const char *request, unsigned timeout_ms,
-                         char ret_reason[ADMIN_CONTROL_TEXT_SIZE]);
+                         struct admin_text *ret_reason);
 
 /*
  * Ends the process at `index`, or all processes if it is SIZE_MAX: first the router, so that it

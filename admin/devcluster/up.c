@@ -484,11 +484,11 @@ static void hints_print(const struct up *up)
 
 static int all_end(const struct up *up)
 {
-    char reason[ADMIN_CONTROL_TEXT_SIZE];
+    struct admin_text reason;
     fprintf(stderr, "torc-admin: ending all processes\n");
-    if (admin_supervisor_ask(&up->dev, "down", STOP_ASK_MS, reason) != 0)
+    if (admin_supervisor_ask(&up->dev, "down", STOP_ASK_MS, &reason) != 0)
         return admin_fail("the supervisor could not stop them: %s; `torc-admin dev down` does",
-                          reason);
+                          reason.text);
     waitpid(up->supervisor, NULL, 0);
     return 0;
 }
@@ -584,7 +584,7 @@ static int start_option_refuse(const struct up *up)
 /* Starts the processes that are down, and the recorder of --history. A failure leaves the other processes running. */
 static int running_complete(struct up *up)
 {
-    char reason[ADMIN_CONTROL_TEXT_SIZE];
+    struct admin_text reason;
     struct admin_dev *dev = &up->dev;
     int code = dev_choose(up);
     if (code == 0)
@@ -595,8 +595,8 @@ static int running_complete(struct up *up)
         code = admin_keys_load(dev->dir);
     if (code == 0 && up->history && !dev->history) {
         code = recorder_note(dev, true);
-        if (code == 0 && admin_supervisor_ask(dev, "reload", STOP_ASK_MS, reason) != 0)
-            code = admin_fail("the supervisor cannot add the recorder: %s", reason);
+        if (code == 0 && admin_supervisor_ask(dev, "reload", STOP_ASK_MS, &reason) != 0)
+            code = admin_fail("the supervisor cannot add the recorder: %s", reason.text);
     }
     if (code != 0)
         return code;

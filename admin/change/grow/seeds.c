@@ -38,11 +38,10 @@ void admin_seeds_renew(const struct cluster_map *map, uint32_t before)
     static struct net_cluster_file file;
     const struct net_keys *keys = admin_keys();
     const uint32_t gone = before & ~admin_seeds_with_nodes(map);
-    char error[NET_KEY_ERROR_SIZE];
     size_t count = 0;
     /* The order may have taken hours, in which a rotation has changed the file. */
     if (gone == 0 || admin_keys_profile() == NULL ||
-        net_cluster_file_read(keys->cluster_path, error, &file) != TORC_OK)
+        net_cluster_file_read(keys->cluster_path, admin_why, &file) != TORC_OK)
         return;
     for (size_t i = 0; i < file.seed_count; i++) {
         if ((seeds_beside(&keys->file, file.seeds[i]) & gone) == 0)
@@ -54,8 +53,9 @@ void admin_seeds_renew(const struct cluster_map *map, uint32_t before)
             seeds_beside(&file, map->nodes[i].address) == 0)
             ADMIN_STORE(file.seeds[file.seed_count++], "%s", map->nodes[i].address);
     }
-    if (net_cluster_file_replace(keys->cluster_path, &file, error) != TORC_OK)
-        admin_print(stderr, "warning: the seeds keep the machines that have left: %s.\n", error);
+    if (net_cluster_file_replace(keys->cluster_path, &file, admin_why) != TORC_OK)
+        admin_print(stderr, "warning: the seeds keep the machines that have left: %s.\n",
+                    admin_why);
     else
         admin_print(admin_out(), "The machines that have left are no longer seeds in %s.\n",
                     keys->cluster_path);

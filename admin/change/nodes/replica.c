@@ -46,12 +46,11 @@ static bool takes_part(const struct admin_view *view, const struct cluster_map_r
 
 /* Unless the voter is intact, `ret_reason` has the end of a sentence that begins with "node N". */
 static enum verdict examine(struct admin_view *view, uint32_t group,
-                            const struct cluster_map_replica *voter,
-                            char ret_reason[ADMIN_ROWS_REFUSAL_SIZE])
+                            const struct cluster_map_replica *voter, struct admin_text *ret_reason)
 {
     enum torc_status status;
     if (!takes_part(view, voter) || view->status.map == NULL) {
-        admin_store(ret_reason, ADMIN_ROWS_REFUSAL_SIZE, "does not vote now");
+        *ret_reason = admin_text("does not vote now");
         return ABSENT;
     }
     admin_print(stderr, "Node %u reads its rows of shard %u, to find damage first.\n", voter->node,
@@ -62,7 +61,7 @@ static enum verdict examine(struct admin_view *view, uint32_t group,
     } while (status != TORC_OK && status != TORC_DAMAGED && admin_wait_next(&wait));
     admin_view_refresh(view);
     if (status != TORC_DAMAGED && admin_view_is_in_trouble(view, voter->node)) {
-        admin_store(ret_reason, ADMIN_ROWS_REFUSAL_SIZE, "has found that its state is damaged");
+        *ret_reason = admin_text("has found that its state is damaged");
         return DAMAGED;
     }
     return status == TORC_OK ? INTACT : status == TORC_DAMAGED ? DAMAGED : UNREAD;
@@ -74,7 +73,7 @@ static int remaining_check(struct admin_view *view, const struct cluster_map_gro
                            uint32_t node)
 {
     struct cluster_map_replica voters[sizeof(group->replicas) / sizeof(group->replicas[0])];
-    char reason[ADMIN_ROWS_REFUSAL_SIZE], damage[ADMIN_ROWS_REFUSAL_SIZE];
+    struct admin_text reason, damage;
     const uint32_t id = group->id;
     uint32_t damaged_node = 0;
     size_t count = 0;
@@ -86,13 +85,13 @@ static int remaining_check(struct admin_view *view, const struct cluster_map_gro
     }
     admin_view_refresh(view); /* The operator may have taken long to agree. */
     for (size_t i = 0, usable = count; i < count; i++) {
-        enum verdict verdict = examine(view, id, &voters[i], reason);
+        enum verdict verdict = examine(view, id, &voters[i], &reason);
         if (verdict == DAMAGED) {
             damaged_node = voters[i].node;
-            memcpy(damage, reason, sizeof(damage));
+            damage = reason;
         } else if (verdict != INTACT) {
             admin_print(stderr, "The rows on node %u were not checked: the node %s.\n",
-                        voters[i].node, reason);
+                        voters[i].node, reason.text);
         }
         usable -= verdict == DAMAGED || verdict == ABSENT;
         if (damaged_node != 0 && usable <= count / 2)
@@ -100,7 +99,7 @@ static int remaining_check(struct admin_view *view, const struct cluster_map_gro
                               "without its replica on node %u: node %u %s. It is rebuilt by itself "
                               "from the other replicas, unless replace_after is 0; `torc-admin "
                               "status` shows how far that is. Then run this command again",
-                              id, node, damaged_node, damage);
+                              id, node, damaged_node, damage.text);
     }
     return 0;
 }

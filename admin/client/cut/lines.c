@@ -195,7 +195,6 @@ struct admin_lines *admin_lines_new(const struct wire_id *cluster, admin_lines_r
     const struct net_config config = {
         .keys = admin_keys(), .queue_max = QUEUE_MAX, .message_size_max = MESSAGE_SIZE_MAX};
     const struct net_callbacks callbacks = {.on_answer = on_answer, .context = lines};
-    char text[NET_TEXT_SIZE];
     (void)base_descriptors_raise(DESCRIPTORS);
     if (uv_loop_init(&lines->loop) != 0) {
         admin_fail("the system has no more descriptors");
@@ -213,9 +212,9 @@ struct admin_lines *admin_lines_new(const struct wire_id *cluster, admin_lines_r
     lines->body = lines->forward = base_builder_empty(allocator);
     lines->receive = receive;
     lines->context = context;
-    if (net_open(&lines->loop, &config, &callbacks, text, &lines->net) == TORC_OK)
+    if (net_open(&lines->loop, &config, &callbacks, admin_why, &lines->net) == TORC_OK)
         return lines;
-    admin_fail("%s", text);
+    admin_fail("%s", admin_why);
     admin_lines_free(lines);
     return NULL;
 }

@@ -89,8 +89,7 @@ static enum torc_status password_read(const char *path, char error[NET_KEY_ERROR
 
 bool admin_password_read(const char *path, char ret_password[ADMIN_PASSWORD_SIZE])
 {
-    char error[NET_KEY_ERROR_SIZE];
-    return password_read(path, error, ret_password) == TORC_OK && ret_password[0] != '\0';
+    return password_read(path, admin_why, ret_password) == TORC_OK && ret_password[0] != '\0';
 }
 
 int admin_password_check(const char *path)

@@ -88,7 +88,6 @@ struct add_line {
 static int add_line_check(const struct add_line *line, const char *name, struct job *job,
                           bool *ret_needs_file)
 {
-    char error[NET_KEY_ERROR_SIZE];
     struct net_key_pair pair = {0};
     if (!access_key_name_fits(name))
         return admin_refuse(ACCESS_KEY_NAME_RULE);
@@ -100,9 +99,9 @@ static int add_line_check(const struct add_line *line, const char *name, struct 
     if (line->public_key != NULL && !net_key_read(line->public_key, &pair.public_half))
         return admin_refuse("--public-key must be 64 hexadecimal digits");
     enum torc_status status =
-        line->file == NULL ? TORC_OK : net_key_file_read(line->file, error, &pair);
+        line->file == NULL ? TORC_OK : net_key_file_read(line->file, admin_why, &pair);
     if (status != TORC_OK && status != TORC_NOT_FOUND)
-        return admin_refuse("%s", error);
+        return admin_refuse("%s", admin_why);
     *ret_needs_file = status == TORC_NOT_FOUND;
     memcpy(job->key.name, name, strlen(name));
     memcpy(job->key.key, pair.public_half.bytes, ACCESS_KEY_SIZE);
@@ -124,10 +123,9 @@ static bool is_cluster_key(const struct access_key *key)
  * command can finish an interrupted one. */
 static int make_file(struct job *job, const char *path)
 {
-    char error[NET_KEY_ERROR_SIZE];
     const struct net_key_pair pair = net_key_pair_new();
-    if (net_key_file_write(path, &pair, error) != TORC_OK)
-        return admin_fail("%s", error);
+    if (net_key_file_write(path, &pair, admin_why) != TORC_OK)
+        return admin_fail("%s", admin_why);
     memcpy(job->key.key, pair.public_half.bytes, ACCESS_KEY_SIZE);
     return 0;
 }

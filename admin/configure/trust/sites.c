@@ -14,8 +14,8 @@ enum { ENTRIES_MAX = 2000, ID_DIGITS = 2 * NET_CLUSTER_ID_SIZE };
 uint64_t admin_sites_own(const char *profile)
 {
     static struct net_cluster_file file;
-    char error[NET_KEY_ERROR_SIZE];
-    return net_cluster_file_read(admin_path(profile, "cluster.yaml").text, error, &file) == TORC_OK
+    return net_cluster_file_read(admin_path(profile, "cluster.yaml").text, admin_why, &file) ==
+                   TORC_OK
                ? admin_sites_tag(file.cluster)
                : 0;
 }

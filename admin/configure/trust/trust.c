@@ -36,12 +36,11 @@ void admin_trust_command_write(const char *standby_profile, const char *source_p
 /* NULL: the profile has no usable certificate. */
 static struct tls_context *certificate_load(const char *profile)
 {
-    char text[TLS_TEXT_SIZE];
     struct admin_text cert = admin_path(profile, "tls.crt");
     struct admin_text key = admin_path(profile, "tls.key");
     const struct tls_context_config files = {.cert_file = cert.text, .key_file = key.text};
     struct tls_context *context;
-    return tls_context_load(&files, text, &context) == TORC_OK ? context : NULL;
+    return tls_context_load(&files, admin_why, &context) == TORC_OK ? context : NULL;
 }
 
 /* ---- The checks. Each returns whether it has written a flaw. ---- */
@@ -52,8 +51,8 @@ static bool lacks_name(const struct tls_context *standby, const struct tls_conte
                        const char *source_profile, FILE *out)
 {
     static struct net_small_file file;
-    char error[NET_KEY_ERROR_SIZE];
-    if (net_small_file_read_text(admin_path(source_profile, "names").text, error, &file) != TORC_OK)
+    if (net_small_file_read_text(admin_path(source_profile, "names").text, admin_why, &file) !=
+        TORC_OK)
         return false;
     struct admin_text names = admin_text("%.*s", (int)file.size, (const char *)file.bytes);
     for (char *rest = names.text, *name; (name = strsep(&rest, ", \t\r\n")) != NULL;) {
@@ -70,11 +69,10 @@ static bool lacks_name(const struct tls_context *standby, const struct tls_conte
 static bool has_other_ca(const struct tls_context *standby, const struct tls_context *source,
                          const char *source_profile, FILE *out)
 {
-    char text[TLS_TEXT_SIZE];
     const struct admin_text path = admin_path(source_profile, "ca.crt");
     int64_t expiry_s;
     if (tls_inspect_same_issuer(standby, source) ||
-        tls_inspect_trust(standby, path.text, text, &expiry_s) == TLS_TRUST_VERIFIED)
+        tls_inspect_trust(standby, path.text, admin_why, &expiry_s) == TLS_TRUST_VERIFIED)
         return false;
     fprintf(out, DISTRUST "its certificate is not from the CA in %s", path.text);
     return true;
@@ -100,9 +98,8 @@ static bool keeps_own_ca(const struct admin_trust_pair *pair, FILE *out)
 {
     static struct tls_facts facts;
     const char *profile = pair->standby_profile;
-    char text[TLS_TEXT_SIZE];
     uint64_t maker, tags[ADMIN_SITES_MAX];
-    if (!tls_facts_read(admin_path(profile, "tls.crt").text, text, &facts) ||
+    if (!tls_facts_read(admin_path(profile, "tls.crt").text, admin_why, &facts) ||
         !admin_trust_is_profile_ca(facts.issuer, &maker) ||
         maker != admin_sites_tag(pair->standby->cluster.bytes) ||
         (pair->source != 0 ? admin_sites_has(profile, pair->source)

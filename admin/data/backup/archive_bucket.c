@@ -20,10 +20,9 @@ static bool is_interrupted(void *context)
 
 struct admin_objects *admin_bucket_open(const char *location)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
-    struct admin_objects *objects = admin_objects_open(location, false, failure);
+    struct admin_objects *objects = admin_objects_open(location, false, admin_why);
     if (objects == NULL)
-        admin_fail("%s", failure);
+        admin_fail("%s", admin_why);
     else
         objects->is_cancelled = is_interrupted; /* A command that catches Ctrl-C must still stop. */
     return objects;

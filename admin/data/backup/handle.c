@@ -5,7 +5,6 @@
 
 struct torc *admin_handle_open(const struct cluster_map *map, bool is_loader, uint32_t timeout_ms)
 {
-    char text[TORC_TEXT_SIZE];
     const char *seeds[CLUSTER_REPLICAS_MAX];
     struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
     struct torc_options options = {.struct_size = sizeof(options),
@@ -27,8 +26,8 @@ struct torc *admin_handle_open(const struct cluster_map *map, bool is_loader, ui
     struct torc *torc;
     bool follows = is_loader && map->settings.mark == WIRE_MARK_FOLLOWS;
     const struct libtorc_tool tool = {is_loader, follows ? map->settings.version : 0};
-    if (libtorc_open(&options, tool, text, &torc) != TORC_OK) {
-        admin_fail("the cluster cannot be reached: %s", text);
+    if (libtorc_open(&options, tool, admin_why, &torc) != TORC_OK) {
+        admin_fail("the cluster cannot be reached: %s", admin_why);
         return NULL;
     }
     return torc;

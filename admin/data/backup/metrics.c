@@ -12,7 +12,6 @@
 
 bool admin_backup_metrics_write(const char *path, const char *dir, int64_t taken_s)
 {
-    char error[NET_KEY_ERROR_SIZE];
     struct base_builder text = base_builder_empty(base_allocator_system());
     base_builder_text(&text, "# HELP " METRIC " Unix time of the last verified backup. 0: none.\n"
                              "# TYPE " METRIC " gauge\n" METRIC "{directory=\"");
@@ -23,9 +22,9 @@ bool admin_backup_metrics_write(const char *path, const char *dir, int64_t taken
     }
     base_builder_format(&text, "\"} %" PRId64 "\n", taken_s);
     enum torc_status status =
-        net_small_file_replace(path, base_builder_bytes(&text), 0644, NULL /* owner */, error);
+        net_small_file_replace(path, base_builder_bytes(&text), 0644, NULL /* owner */, admin_why);
     if (status != TORC_OK)
-        admin_fail("--metrics-file: %s", error);
+        admin_fail("--metrics-file: %s", admin_why);
     base_builder_fini(&text);
     return status == TORC_OK;
 }

@@ -65,7 +65,6 @@ static bool check_record(void *context, const struct admin_record *record)
  * cluster keeps its large values when its limits are lowered. */
 static int check_limits(const struct restore *restore)
 {
-    char key_text[BASE_UNITS_SIZE], value_text[BASE_UNITS_SIZE];
     static struct admin_saved_settings planned;
     admin_settings_plan(&restore->manifest.settings, &restore->view.map, restore->way, &planned);
     const struct wire_limits *here = &planned.limits;
@@ -76,17 +75,18 @@ static int check_limits(const struct restore *restore)
         is_element ? restore->page_size_max - COLLECTION_PAGE_SLACK : restore->string_size_max;
     if (key_size <= here->key_size_max && value_size <= here->value_size_max)
         return 0;
-    base_spell_size(base_max(key_size, base_max(here->key_size_max, source->key_size_max)),
-                    key_text);
-    base_spell_size(base_max(value_size, base_max(here->value_size_max, source->value_size_max)),
-                    value_text);
+    const uint64_t key_limit =
+        base_max(key_size, base_max(here->key_size_max, source->key_size_max));
+    const uint64_t value_limit =
+        base_max(value_size, base_max(here->value_size_max, source->value_size_max));
     return admin_refuse(
         "the backup has a key of %zu bytes and %s %zu, and the cluster's limits are %u and %u, "
         "so nothing was restored. Run %s`torc-admin limits --key-size-max %s --value-size-max %s`, "
         "and restore again",
         key_size, is_element ? "an element of about" : "a value of",
         is_element ? restore->page_size_max : value_size, here->key_size_max, here->value_size_max,
-        restore->resumes ? "`torc-admin loading end` and " : "", key_text, value_text);
+        restore->resumes ? "`torc-admin loading end` and " : "", admin_size_word(key_limit).text,
+        admin_size_word(value_limit).text);
 }
 
 static bool sets_users(const struct restore *restore)
@@ -189,11 +189,11 @@ static bool is_new_cluster(const struct restore *restore, uint64_t count)
 /* Limits cannot change under the mark. The old writer would still know the old ones. */
 static int settings_copy(struct restore *restore)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct admin_text text;
     uint64_t version = restore->view.map.settings.version;
-    if (!admin_settings_copy(&restore->manifest.settings, &restore->view, restore->way, text))
+    if (!admin_settings_copy(&restore->manifest.settings, &restore->view, restore->way, &text))
         return admin_fail("the source's settings cannot be copied, so no key was restored: %s",
-                          text);
+                          text.text);
     if (version == restore->view.map.settings.version)
         return 0;
     admin_writer_free(restore->writer);

@@ -151,13 +151,13 @@ static void indexes_compare(struct comparison *comparison, const struct wire_ind
 static void quota_compare(struct comparison *comparison, uint32_t database, uint64_t source,
                           uint64_t here)
 {
-    char source_text[BASE_UNITS_SIZE] = "0", here_text[BASE_UNITS_SIZE];
     if (source == here)
         return;
     (void)difference_add(comparison, "quota", admin_text("database %u", database).text,
-                         source != 0 ? base_spell_size(source, source_text) : NULL,
-                         here != 0 ? base_spell_size(here, here_text) : NULL);
-    argument_add(comparison, admin_text("quota set %u", database).text, source_text);
+                         source != 0 ? admin_size_word(source).text : NULL,
+                         here != 0 ? admin_size_word(here).text : NULL);
+    argument_add(comparison, admin_text("quota set %u", database).text,
+                 source != 0 ? admin_size_word(source).text : "0");
     command_end(comparison);
 }
 

@@ -85,17 +85,15 @@ void admin_settings_plan(const struct admin_saved_settings *source, const struct
 
 /* ---- The changes of the map ---- */
 
-static bool store(struct admin_view *view, struct admin_change change,
-                  char ret_text[ADMIN_PLACE_TEXT_SIZE])
+static bool store(struct admin_view *view, struct admin_change change, struct admin_text *ret_text)
 {
     const struct admin_outcome outcome = admin_settings_send(view, change);
-    return outcome.status == TORC_OK ||
-           admin_fail_into(ret_text, ADMIN_PLACE_TEXT_SIZE, "%s", outcome.text);
+    return outcome.status == TORC_OK || ADMIN_FAIL_INTO(ret_text->text, "%s", outcome.text);
 }
 
 /* Stores the routers' settings that `others` lacks or has with another value, or unsets those that it lacks. */
 static bool list_store(struct admin_saved_list *list, const struct admin_saved_list *others,
-                       bool unsets, struct admin_view *view, char ret_text[ADMIN_PLACE_TEXT_SIZE])
+                       bool unsets, struct admin_view *view, struct admin_text *ret_text)
 {
     struct admin_config_edit edits[CLUSTER_CONFIG_SETTINGS_MAX];
     size_t count = 0;
@@ -111,8 +109,7 @@ static bool list_store(struct admin_saved_list *list, const struct admin_saved_l
 
 /* Adds or removes the indexes that `others` lacks. */
 static bool indexes_store(const struct wire_indexes *indexes, const struct wire_indexes *others,
-                          bool removes, struct admin_view *view,
-                          char ret_text[ADMIN_PLACE_TEXT_SIZE])
+                          bool removes, struct admin_view *view, struct admin_text *ret_text)
 {
     for (uint32_t i = 0; i < indexes->count; i++) {
         if (wire_indexes_find(others, &indexes->list[i]) == others->count &&
@@ -124,7 +121,7 @@ static bool indexes_store(const struct wire_indexes *indexes, const struct wire_
 
 /* Removals come first, since a list may be full. */
 bool admin_settings_copy(const struct admin_saved_settings *source, struct admin_view *view,
-                         enum admin_settings_way way, char ret_text[ADMIN_PLACE_TEXT_SIZE])
+                         enum admin_settings_way way, struct admin_text *ret_text)
 {
     static struct admin_saved_settings own, planned;
     struct admin_saved_list *before = &own.lists[CLUSTER_FOR_ROUTERS];

@@ -23,8 +23,7 @@ void admin_settings_plan(const struct admin_saved_settings *source, const struct
 /* Sends nothing if the view's map has these settings already. It prints nothing. False: ret_text says what is wrong,
  * and some settings may be copied. */
 bool admin_settings_copy(const struct admin_saved_settings *source, struct admin_view *view,
-                         enum admin_settings_way way,
-                         char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+                         enum admin_settings_way way, struct admin_text *ret_text) TORC_MUST_CHECK;
 
 /* Returns the length up to which strings may grow under these settings. */
 uint32_t admin_settings_string_size_max(const struct admin_saved_settings *settings);

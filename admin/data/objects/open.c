@@ -24,8 +24,7 @@ struct admin_objects *admin_objects_open(const char *location, bool may_create,
 
 struct admin_objects *admin_objects_try(const char *location)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
-    return admin_objects_open(location, false /* may_create */, failure);
+    return admin_objects_open(location, false /* may_create */, admin_why);
 }
 
 bool admin_objects_could_write(const char *location)

@@ -176,7 +176,6 @@ static int password_get(struct admin_source *source, const struct admin_source_o
 static int tls_load(struct admin_source *source, bool is_tls,
                     const struct admin_source_options *options)
 {
-    char text[TLS_TEXT_SIZE];
     const struct tls_client_config config = {{"--source-ca", options->ca_cert_file},
                                              {"--source-cert", options->cert_file},
                                              {"--source-key", options->key_file}};
@@ -193,8 +192,8 @@ static int tls_load(struct admin_source *source, bool is_tls,
     if (!host_read(name, &address))
         return admin_refuse("--source-tls-name must be a host name or an IP address");
     ADMIN_STORE(source->tls_name, "%s", address.host);
-    source->tls = tls_client_context_load(&config, text);
-    return source->tls != NULL ? 0 : admin_refuse("%s", text);
+    source->tls = tls_client_context_load(&config, admin_why);
+    return source->tls != NULL ? 0 : admin_refuse("%s", admin_why);
 }
 
 int admin_source_open(struct admin_source *source, char *address,

@@ -21,7 +21,6 @@ enum {
     ADMIN_SOURCE_USER_SIZE = 256,
     ADMIN_SOURCE_PASSWORD_SIZE = 4096, /* The tokens of hosted services are long. */
     ADMIN_SOURCE_NAME_SIZE = ADMIN_SOURCE_HOST_SIZE + 32,
-    ADMIN_SOURCE_ERROR_SIZE = 2048, /* For all texts of this module that say what is wrong. */
 };
 
 struct admin_source_options { /* NULL or false: not given. */

@@ -39,9 +39,9 @@ struct examination {
 __attribute__((format(printf, 4, 5))) static void find(struct examination *exam, const char *code,
                                                        bool stops, const char *format, ...)
 {
-    char text[ADMIN_SOURCE_ERROR_SIZE];
-    ADMIN_FORMAT(text, format);
-    ADMIN_JSON_APPEND(exam->findings, "code", code, "stops", stops, "text", text);
+    struct admin_text text;
+    ADMIN_FORMAT(text.text, format);
+    ADMIN_JSON_APPEND(exam->findings, "code", code, "stops", stops, "text", text.text);
     exam->stops |= stops;
 }
 
@@ -357,7 +357,7 @@ static json_t *report(const struct examination *exam)
 
 /* Other troubles, such as a server that is still loading, are left to the import itself. */
 enum torc_status admin_source_psync_check(const struct admin_source *source,
-                                          char text[ADMIN_SOURCE_ERROR_SIZE])
+                                          struct admin_text *text)
 {
     struct admin_source_link *link;
     struct admin_source_reply reply;
@@ -370,21 +370,21 @@ enum torc_status admin_source_psync_check(const struct admin_source *source,
         status = admin_source_psync_probe(link, reply.text);
         status = status == TORC_DENIED || status == TORC_UNSUPPORTED ? TORC_UNSUPPORTED : TORC_OK;
     }
-    snprintf(text, ADMIN_SOURCE_ERROR_SIZE, "%s", admin_source_link_error(link));
+    *text = admin_text("%s", admin_source_link_error(link));
     admin_source_link_close(link);
     return status;
 }
 
 int admin_source_check(const struct admin_source_checks *checks, json_t **ret_json)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     struct examination exam = {.checks = checks, .spool_room = UINT64_MAX};
     json_t *json = NULL;
     int code = 0;
     if (ret_json != NULL)
         *ret_json = NULL;
-    if (admin_source_link_open(checks->source, -1, error, &exam.link) != TORC_OK)
-        return admin_fail("%s", error);
+    if (admin_source_link_open(checks->source, -1, &error, &exam.link) != TORC_OK)
+        return admin_fail("%s", error.text);
     exam.kept = exam.info = base_builder_empty(base_allocator_system());
     exam.findings = json_array();
     if (examine(&exam) != TORC_OK)

@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "admin/data/source/address.h"
 #include "lib/base/bytes.h"
 #include "lib/base/status.h"
@@ -39,6 +40,6 @@ int admin_source_check(const struct admin_source_checks *checks, json_t **ret_js
 
 /* TORC_UNSUPPORTED: the source has no PSYNC for this user. Unless it returns TORC_OK, `text` says what is wrong. */
 enum torc_status admin_source_psync_check(const struct admin_source *source,
-                                          char text[ADMIN_SOURCE_ERROR_SIZE]) TORC_MUST_CHECK;
+                                          struct admin_text *text) TORC_MUST_CHECK;
 
 #endif /* TORC_ADMIN_DATA_SOURCE_CHECKS_H */

@@ -22,10 +22,10 @@ static int link_fail(const struct admin_source_link *link)
 
 static int layout_get(const struct admin_source *source, struct admin_source_layout *layout)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     const struct admin_source_peer given = admin_source_peer_of(source);
-    if (admin_source_layout_get(source, &given, error, layout) != TORC_OK)
-        return admin_fail("%s", error);
+    if (admin_source_layout_get(source, &given, &error, layout) != TORC_OK)
+        return admin_fail("%s", error.text);
     if (layout->is_sentinel)
         return admin_refuse("%s is a Sentinel, which has no data. Give the address of the primary; "
                             "SENTINEL MASTERS lists it",
@@ -39,14 +39,14 @@ static struct admin_source_link *primary_connect(const struct admin_source *sour
                                                  int cancel_fd,
                                                  char ret_name[ADMIN_SOURCE_NAME_SIZE])
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     struct admin_source server = *source;
     struct admin_source_link *link = NULL;
     if (!admin_source_move(&server, peer->host, peer->port))
         admin_fail("%s names a primary '%s', which is no host", source->name,
                    admin_source_show(base_bytes_text(peer->host)).text);
-    else if (admin_source_link_open(&server, cancel_fd, error, &link) != TORC_OK)
-        admin_fail("%s", error);
+    else if (admin_source_link_open(&server, cancel_fd, &error, &link) != TORC_OK)
+        admin_fail("%s", error.text);
     memcpy(ret_name, server.name, sizeof(server.name));
     explicit_bzero(&server, sizeof(server));
     return link;

@@ -128,7 +128,7 @@ enum torc_status admin_source_layout_ask(struct admin_source_link *link,
 
 enum torc_status admin_source_layout_get(const struct admin_source *source,
                                          const struct admin_source_peer *server,
-                                         char error[ADMIN_SOURCE_ERROR_SIZE],
+                                         struct admin_text *error,
                                          struct admin_source_layout *layout)
 {
     struct admin_source moved = *source;
@@ -137,11 +137,10 @@ enum torc_status admin_source_layout_get(const struct admin_source *source,
     if (admin_source_move(&moved, server->host, server->port))
         status = admin_source_link_open(&moved, -1 /* cancel_fd */, error, &link);
     else
-        snprintf(error, ADMIN_SOURCE_ERROR_SIZE, "%s names a primary without a valid host",
-                 source->name);
+        *error = admin_text("%s names a primary without a valid host", source->name);
     explicit_bzero(&moved, sizeof(moved));
     if (status == TORC_OK && (status = admin_source_layout_ask(link, server, layout)) != TORC_OK)
-        snprintf(error, ADMIN_SOURCE_ERROR_SIZE, "%s", admin_source_link_error(link));
+        *error = admin_text("%s", admin_source_link_error(link));
     admin_source_link_close(link);
     return status;
 }

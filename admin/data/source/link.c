@@ -34,21 +34,22 @@ struct admin_source_link {
     struct base_builder input;
     size_t consumed;
     char command[ADMIN_SOURCE_SHOWN_SIZE]; /* The name of the last one, for errors. */
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     uint8_t piece[PIECE_SIZE];
 };
 
 enum torc_status admin_source_link_fail(struct admin_source_link *link, enum torc_status status,
                                         const char *format, ...)
 {
-    size_t size = (size_t)snprintf(link->error, sizeof(link->error), "%s ", link->source.name);
-    ADMIN_FORMAT_SIZED(link->error + size, sizeof(link->error) - size, format);
+    size_t size =
+        (size_t)snprintf(link->error.text, sizeof(link->error.text), "%s ", link->source.name);
+    ADMIN_FORMAT_SIZED(link->error.text + size, sizeof(link->error.text) - size, format);
     return status;
 }
 
 const char *admin_source_link_error(const struct admin_source_link *link)
 {
-    return link->error;
+    return link->error.text;
 }
 
 /* Explains a server that breaks off before its first reply. */
@@ -377,7 +378,7 @@ static enum torc_status log_in(struct admin_source_link *link)
 }
 
 enum torc_status admin_source_link_open(const struct admin_source *source, int cancel_fd,
-                                        char error[ADMIN_SOURCE_ERROR_SIZE],
+                                        struct admin_text *error,
                                         struct admin_source_link **ret_link)
 {
     const struct base_allocator *allocator = base_allocator_system();
@@ -395,7 +396,7 @@ enum torc_status admin_source_link_open(const struct admin_source *source, int c
         *ret_link = link;
         return TORC_OK;
     }
-    memcpy(error, link->error, ADMIN_SOURCE_ERROR_SIZE);
+    *error = link->error;
     admin_source_link_close(link);
     return status;
 }

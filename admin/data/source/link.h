@@ -20,7 +20,7 @@ struct admin_source_link; /* Opaque. */
  * TORC_CLOSED and the error that the server is shutting down. -1: there is no such descriptor.
  * TORC_DENIED: the password or a certificate is wrong. Other failures may pass. */
 enum torc_status admin_source_link_open(const struct admin_source *source, int cancel_fd,
-                                        char error[ADMIN_SOURCE_ERROR_SIZE],
+                                        struct admin_text *error,
                                         struct admin_source_link **ret_link) TORC_MUST_CHECK;
 /* NULL is a no-op. */
 void admin_source_link_close(struct admin_source_link *link);

@@ -8,7 +8,7 @@
 
 #include "admin/data/source/position.h"
 
-/* The follower's trouble begins so, and `--finish` looks for that in its report. */
+/* The `--finish` of 0.23 looks for this beginning in the follower's report. */
 #define ADMIN_SOURCE_PROMOTED "a replica of the source has become a primary"
 
 enum { ADMIN_SOURCE_WATCHED_MAX = 32 };

@@ -48,7 +48,7 @@ struct receiver {
     unsigned snapshot_tries;
     uint8_t snapshot_start[SNAPSHOT_START_SIZE];
     uint64_t snapshot_received;
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
 };
 
 /* False: the thread shall end. */
@@ -69,7 +69,7 @@ static bool lacks_writes(const struct admin_source_shared *shared, struct base_b
 static enum outcome link_failure(struct receiver *receiver, enum torc_status status)
 {
     if (receiver->link != NULL)
-        ADMIN_STORE(receiver->error, "%s", admin_source_link_error(receiver->link));
+        receiver->error = admin_text("%s", admin_source_link_error(receiver->link));
     return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_MALFORMED
                ? UNFIT
                : UNAVAILABLE;
@@ -92,7 +92,7 @@ static bool snapshot_take(void *context, struct base_bytes piece, uint64_t size)
     shared->state.snapshot_received = receiver->snapshot_received;
     shared->state.snapshot_size = size;
     pthread_mutex_unlock(&shared->mutex);
-    return admin_source_spool_add_snapshot(shared->spool, piece, receiver->error);
+    return admin_source_spool_add_snapshot(shared->spool, piece, &receiver->error);
 }
 
 /* Counts a snapshot that the source has begun, and that has not arrived. */
@@ -102,11 +102,11 @@ static enum outcome snapshot_failure(struct receiver *receiver, enum torc_status
         return FATAL;
     if (++receiver->snapshot_tries < SNAPSHOT_TRIES_MAX)
         return INTERRUPTED;
-    ADMIN_APPEND(receiver->error,
-                 ". The snapshot has now failed %d times, and the source's log says why. Often "
-                 "its client-output-buffer-limit for replicas is too small for the writes that "
-                 "come meanwhile, or it lacks the memory to fork",
-                 SNAPSHOT_TRIES_MAX);
+    admin_text_add(&receiver->error,
+                   ". The snapshot has now failed %d times, and the source's log says why. Often "
+                   "its client-output-buffer-limit for replicas is too small for the writes that "
+                   "come meanwhile, or it lacks the memory to fork",
+                   SNAPSHOT_TRIES_MAX);
     return FATAL;
 }
 
@@ -117,15 +117,15 @@ static enum torc_status snapshot_receive(struct receiver *receiver,
     struct admin_source_spool *spool = receiver->shared->spool;
     receiver->snapshot_received = 0;
     memset(receiver->snapshot_start, 0, SNAPSHOT_START_SIZE);
-    if (!admin_source_spool_begin(spool, receiver->error))
+    if (!admin_source_spool_begin(spool, &receiver->error))
         return TORC_FULL;
     enum torc_status status = admin_source_psync_snapshot(receiver->link, snapshot_take, receiver);
     if (status != TORC_OK)
         return status;
     uint64_t database =
         admin_source_psync_database(base_bytes_of(receiver->snapshot_start, SNAPSHOT_START_SIZE));
-    return admin_source_spool_commit(spool, position, database, receiver->error) ? TORC_OK
-                                                                                 : TORC_FULL;
+    return admin_source_spool_commit(spool, position, database, &receiver->error) ? TORC_OK
+                                                                                  : TORC_FULL;
 }
 
 /* ---- The stream ---- */
@@ -178,7 +178,7 @@ static enum outcome stream_receive(struct receiver *receiver, uint64_t offset)
                                                 ADMIN_SOURCE_SILENCE_MS / 1000);
             continue;
         }
-        if (!admin_source_spool_append(shared->spool, input, receiver->error))
+        if (!admin_source_spool_append(shared->spool, input, &receiver->error))
             return FATAL;
         offset += input.size;
         heard_ms = admin_now_ms();
@@ -206,9 +206,9 @@ static enum outcome cannot_continue(struct receiver *receiver, enum admin_source
         [ADMIN_SOURCE_OUTRUN] = "its backlog no longer has the writes since then. " START_ANEW
                                 ". Raise the source's repl-backlog-size first",
     };
-    ADMIN_STORE(receiver->error, "%s cannot continue the stream at offset %" PRIu64 ": %s",
-                receiver->server.name,
-                admin_source_spool_facts(receiver->shared->spool).synced.offset, reasons[verdict]);
+    receiver->error = admin_text(
+        "%s cannot continue the stream at offset %" PRIu64 ": %s", receiver->server.name,
+        admin_source_spool_facts(receiver->shared->spool).synced.offset, reasons[verdict]);
     receiver->needs_snapshot = true;
     return verdict == ADMIN_SOURCE_UNRELATED ? UNFIT : DEAD_END;
 }
@@ -222,7 +222,7 @@ static void connection_note(struct receiver *receiver)
     shared->state.is_connected = true;
     shared->state.reconnects += receiver->has_connected;
     shared->state.source_offset = 0; /* An earlier primary may have been further. */
-    shared->state.trouble[0] = '\0';
+    shared->state.trouble.text[0] = '\0';
     pthread_mutex_unlock(&shared->mutex);
     receiver->has_connected = true;
 }
@@ -243,7 +243,7 @@ static enum outcome primary_follow(struct receiver *receiver, struct base_bytes 
         return facts.id == 0 ? snapshot_failure(receiver, status) : link_failure(receiver, status);
     if (facts.id != 0 && answer.has_snapshot)
         return cannot_continue(receiver, verdict);
-    if (facts.id != 0 && !admin_source_spool_set_id(spool, answer.position.id, receiver->error))
+    if (facts.id != 0 && !admin_source_spool_set_id(spool, answer.position.id, &receiver->error))
         return FATAL;
     connection_note(receiver);
     status = facts.id == 0 ? snapshot_receive(receiver, &answer.position) : TORC_OK;
@@ -280,7 +280,7 @@ static enum outcome candidate_try(struct receiver *receiver, size_t index)
     if (!pause_for(receiver->shared, 0))
         return UNAVAILABLE;
     enum torc_status status =
-        admin_source_link_open(&receiver->server, detach_fd, receiver->error, &receiver->link);
+        admin_source_link_open(&receiver->server, detach_fd, &receiver->error, &receiver->link);
     if (status == TORC_OK)
         status = admin_source_ask(receiver->link, &info, "INFO");
     if (status != TORC_OK)
@@ -324,7 +324,7 @@ static void candidates_list(struct receiver *receiver)
 }
 
 /* Tries each server, until one has served. Returns UNAVAILABLE, INTERRUPTED or FATAL, with the reason. */
-static enum outcome round_run(struct receiver *receiver, char trouble[ADMIN_SOURCE_ERROR_SIZE])
+static enum outcome round_run(struct receiver *receiver, struct admin_text *trouble)
 {
     enum outcome result = UNAVAILABLE;
     bool needs_snapshot = false;
@@ -339,7 +339,7 @@ static enum outcome round_run(struct receiver *receiver, char trouble[ADMIN_SOUR
         bool is_trusted = i < receiver->trusted_count;
         bool is_final = outcome == DEAD_END || (outcome == UNFIT && is_trusted);
         if (has_served || is_final || (is_trusted && result != FATAL))
-            memcpy(trouble, receiver->error, ADMIN_SOURCE_ERROR_SIZE);
+            *trouble = receiver->error;
         if (has_served)
             return outcome;
         needs_snapshot |= is_final && receiver->needs_snapshot;
@@ -354,17 +354,17 @@ void *admin_source_receiver_run(void *context)
 {
     struct admin_source_shared *shared = context;
     struct receiver receiver = {.shared = shared};
-    char trouble[ADMIN_SOURCE_ERROR_SIZE] = "";
+    struct admin_text trouble = {""};
     int backoff_ms = 0;
     while (pause_for(shared, backoff_ms)) {
         uint64_t start_ms = admin_now_ms();
-        enum outcome outcome = round_run(&receiver, trouble);
+        enum outcome outcome = round_run(&receiver, &trouble);
         pthread_mutex_lock(&shared->mutex);
         shared->state.phase = ADMIN_SOURCE_WAITING;
         shared->state.is_connected = false;
         shared->state.has_failed = outcome == FATAL;
         shared->state.needs_snapshot = outcome == FATAL && receiver.needs_snapshot;
-        memcpy(shared->state.trouble, trouble, sizeof(trouble));
+        shared->state.trouble = trouble;
         pthread_cond_broadcast(&shared->changed);
         pthread_mutex_unlock(&shared->mutex);
         if (outcome == FATAL)

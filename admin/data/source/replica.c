@@ -25,7 +25,7 @@ struct admin_source_replica {
 };
 
 enum torc_status admin_source_replica_open(const struct admin_source_replica_config *config,
-                                           char error[ADMIN_SOURCE_ERROR_SIZE],
+                                           struct admin_text *error,
                                            struct admin_source_replica **ret_replica)
 {
     struct admin_source_spool *spool = NULL;
@@ -63,8 +63,7 @@ void admin_source_replica_start(struct admin_source_replica *replica)
     const char *reason = strerror(errno);
     pthread_mutex_lock(&shared->mutex);
     shared->state.has_failed = true;
-    snprintf(shared->state.trouble, sizeof(shared->state.trouble), "cannot start a thread: %s",
-             reason);
+    shared->state.trouble = admin_text("cannot start a thread: %s", reason);
     pthread_mutex_unlock(&shared->mutex);
 }
 
@@ -155,8 +154,7 @@ void admin_source_replica_release(struct admin_source_replica *replica, uint64_t
 /* ---- Reading ---- */
 
 /* Gives the stream the next bytes of the spool, if there are any. */
-static enum torc_status piece_read(struct admin_source_replica *replica,
-                                   char error[ADMIN_SOURCE_ERROR_SIZE])
+static enum torc_status piece_read(struct admin_source_replica *replica, struct admin_text *error)
 {
     struct base_bytes piece;
     enum torc_status status =
@@ -169,7 +167,7 @@ static enum torc_status piece_read(struct admin_source_replica *replica,
 }
 
 enum torc_status admin_source_replica_seek(struct admin_source_replica *replica, uint64_t offset,
-                                           char error[ADMIN_SOURCE_ERROR_SIZE])
+                                           struct admin_text *error)
 {
     admin_source_stream_fini(&replica->stream);
     admin_source_stream_init(&replica->stream, base_allocator_system(), offset, COMMAND_SIZE_MAX);
@@ -181,8 +179,7 @@ enum torc_status admin_source_replica_seek(struct admin_source_replica *replica,
 
 /* Waits until the spool has bytes that the stream lacks. */
 static enum torc_status bytes_await(struct admin_source_replica *replica,
-                                    const struct timespec *deadline,
-                                    char error[ADMIN_SOURCE_ERROR_SIZE])
+                                    const struct timespec *deadline, struct admin_text *error)
 {
     struct admin_source_shared *shared = &replica->shared;
     enum torc_status status = TORC_OK;
@@ -190,7 +187,7 @@ static enum torc_status bytes_await(struct admin_source_replica *replica,
     while (status == TORC_OK &&
            admin_source_spool_facts(shared->spool).synced.offset == replica->read_offset) {
         if (shared->state.has_failed) {
-            memcpy(error, shared->state.trouble, ADMIN_SOURCE_ERROR_SIZE);
+            *error = shared->state.trouble;
             status = TORC_CLOSED;
         } else if (pthread_cond_clockwait(&shared->changed, &shared->mutex, CLOCK_MONOTONIC,
                                           deadline) != 0) {
@@ -202,7 +199,7 @@ static enum torc_status bytes_await(struct admin_source_replica *replica,
 }
 
 enum torc_status admin_source_replica_read(struct admin_source_replica *replica,
-                                           uint64_t timeout_ms, char error[ADMIN_SOURCE_ERROR_SIZE],
+                                           uint64_t timeout_ms, struct admin_text *error,
                                            struct admin_source_command *ret_command)
 {
     TORC_ASSERT(replica->has_sought);
@@ -220,8 +217,7 @@ enum torc_status admin_source_replica_read(struct admin_source_replica *replica,
     }
     if (parsed == ROUTER_TOKEN_WHOLE)
         return TORC_OK;
-    admin_store(
-        error, ADMIN_SOURCE_ERROR_SIZE,
+    *error = admin_text(
         "the source's write at offset %" PRIu64 " is larger than %d MiB or malformed (%s). torc "
         "cannot apply it. Keep the application from making such writes, and begin the import anew",
         replica->stream.offset, COMMAND_SIZE_MAX >> 20,

@@ -19,7 +19,7 @@ struct admin_source_member {
 struct admin_source_topology { /* The caller sets the first two fields, and zeroes the rest. */
     const struct admin_source *source;
     bool pauses;
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     char id[ADMIN_SOURCE_SHOWN_SIZE]; /* The source's replication id. */
     struct admin_source_member replicas[ADMIN_SOURCE_MEMBERS_MAX]; /* Also those of replicas. */
     size_t replica_count;

@@ -8,7 +8,7 @@ bool admin_source_visit_begin(const struct admin_source *source,
                               const struct admin_source_peer *peer, unsigned limit_ms,
                               struct admin_source_visit *ret_visit)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     struct admin_source_reply reply;
     const struct itimerspec limit = {.it_value = {limit_ms / 1000, limit_ms % 1000 * 1000000L}};
     struct admin_source_visit visit = {.timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)};
@@ -18,7 +18,7 @@ bool admin_source_visit_begin(const struct admin_source *source,
     bool has_info =
         timerfd_settime(visit.timer_fd, 0, &limit, NULL) == 0 &&
         (peer == NULL || admin_source_move(&server, peer->host, peer->port)) &&
-        admin_source_link_open(&server, visit.timer_fd, error, &visit.link) == TORC_OK &&
+        admin_source_link_open(&server, visit.timer_fd, &error, &visit.link) == TORC_OK &&
         admin_source_ask(visit.link, &reply, "INFO") == TORC_OK;
     explicit_bzero(&server, sizeof(server));
     if (!has_info) {

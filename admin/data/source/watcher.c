@@ -57,14 +57,14 @@ static void failover_end(struct admin_source_watcher *watcher, struct base_bytes
 static bool look(struct admin_source_watcher *watcher)
 {
     struct admin_source_reply info;
-    char error[ADMIN_SOURCE_ERROR_SIZE]; /* The tool's own link reports the same troubles. */
+    struct admin_text error; /* The tool's own link reports the same troubles. */
     pthread_mutex_lock(&watcher->mutex);
     const struct admin_source_peer peer = watcher->attached;
     bool is_stale = watcher->is_new && watcher->link != NULL;
     watcher->is_new = false;
     pthread_mutex_unlock(&watcher->mutex);
     if (is_stale || !admin_source_move(&watcher->server, peer.host, peer.port) ||
-        (watcher->link == NULL && admin_source_link_open(&watcher->server, watcher->stop_fd, error,
+        (watcher->link == NULL && admin_source_link_open(&watcher->server, watcher->stop_fd, &error,
                                                          &watcher->link) != TORC_OK) ||
         admin_source_ask(watcher->link, &info, "INFO") != TORC_OK)
         return false;

@@ -10,7 +10,6 @@
 #include "lib/base/assert.h"
 #include "lib/base/entropy.h"
 #include "lib/base/hash.h"
-#include "lib/base/log.h"
 #include "router/torc.h"
 
 enum {
@@ -27,12 +26,6 @@ static struct torc_bytes bytes_of(struct base_bytes bytes)
     return torc_bytes(bytes.data, bytes.size);
 }
 
-static const char *key_text(struct base_bytes key, char text[KEY_TEXT_SIZE])
-{
-    base_log_quote(text, KEY_TEXT_SIZE, (const char *)key.data, key.size);
-    return text;
-}
-
 /* Returns NULL after it has printed what is wrong. */
 static struct torc *handle_open(const struct admin_load_target *target)
 {
@@ -46,12 +39,11 @@ static struct torc *handle_open(const struct admin_load_target *target)
                                    .timeout_ms = TIMEOUT_MS,
                                    .inflight_max = INFLIGHT_MAX,
                                    .inflight_size_max = INFLIGHT_SIZE_MAX};
-    char text[TORC_TEXT_SIZE];
     struct torc *torc;
-    if (torc_open(&options, text, &torc) == TORC_OK)
+    if (torc_open(&options, admin_why, &torc) == TORC_OK)
         return torc;
     admin_fail("the cluster cannot be reached: %s; `torc-admin dev ps` shows which processes run",
-               text);
+               admin_why);
     return NULL;
 }
 
@@ -99,9 +91,9 @@ static void on_put(void *context, const struct torc_reply *reply)
     } else if (passes(status)) {
         loader->again[loader->again_count++] = put->place;
     } else if (status != TORC_CLOSED && !loader->refused) {
-        char key[KEY_TEXT_SIZE];
         loader->refused = true;
-        admin_fail("SET %s was refused: %s", key_text(loader->dataset->pairs[put->place].key, key),
+        admin_fail("SET %s was refused: %s",
+                   admin_quoted(loader->dataset->pairs[put->place].key, KEY_TEXT_SIZE).text,
                    torc_reply_text(reply));
     }
     put->next_free = put_pool.free;
@@ -123,9 +115,9 @@ static bool put_send(struct loader *loader, uint32_t place)
     if (status == TORC_OK) {
         put_pool.free = put->next_free;
     } else if (status != TORC_BUSY) {
-        char key[KEY_TEXT_SIZE];
         loader->refused = true;
-        admin_fail("SET %s was refused: %s", key_text(pair->key, key), torc_status_text(status));
+        admin_fail("SET %s was refused: %s", admin_quoted(pair->key, KEY_TEXT_SIZE).text,
+                   torc_status_text(status));
     }
     return status == TORC_OK;
 }
@@ -227,12 +219,12 @@ int admin_load_count(const struct admin_load_target *target, uint64_t *ret_count
 static int entry_compare(struct torc *torc, const struct admin_digest_entry *entry,
                          bool *ret_has_changed)
 {
-    char key[KEY_TEXT_SIZE];
     struct torc_reply *reply = torc_get(torc, bytes_of(entry->key), NULL);
     const struct torc_result *result = torc_reply_result(reply, 0);
     int code = 0;
     if (result == NULL)
-        code = admin_fail("GET %s: %s", key_text(entry->key, key), torc_reply_text(reply));
+        code = admin_fail("GET %s: %s", admin_quoted(entry->key, KEY_TEXT_SIZE).text,
+                          torc_reply_text(reply));
     else
         *ret_has_changed =
             torc_reply_status(reply) != TORC_OK ||
@@ -246,7 +238,7 @@ static int entry_compare(struct torc *torc, const struct admin_digest_entry *ent
 static int sample_compare(struct torc *torc, const struct admin_digest *digest, size_t sample_count)
 {
     uint64_t first = base_entropy_number();
-    char example[KEY_TEXT_SIZE] = "";
+    struct admin_text example = {""};
     size_t changed_count = 0;
     for (size_t i = 0; i < sample_count; i++) {
         const struct admin_digest_entry *entry =
@@ -255,13 +247,13 @@ static int sample_compare(struct torc *torc, const struct admin_digest *digest, 
         if (entry_compare(torc, entry, &has_changed) != 0)
             return 1;
         if (has_changed && changed_count++ == 0)
-            key_text(entry->key, example);
+            example = admin_quoted(entry->key, KEY_TEXT_SIZE);
     }
     if (changed_count == 0)
         printf("%zu of them, drawn at random, hold what was loaded\n", sample_count);
     else
         printf("changed or deleted since then: %zu in a sample of %zu, such as %s\n", changed_count,
-               sample_count, example);
+               sample_count, example.text);
     return 0;
 }
 

@@ -26,8 +26,8 @@ struct replica {
     struct admin_caller *caller;
     /* The status of the last step. TORC_OK, TORC_BUSY: the replica still takes part. */
     enum torc_status status;
-    char refusal[ADMIN_ROWS_REFUSAL_SIZE]; /* The end of a sentence that begins with "node N". */
-    uint8_t *sums;                         /* The result of shard/snapshot/audit.h, or NULL. */
+    struct admin_text refusal; /* The end of a sentence that begins with "node N". */
+    uint8_t *sums;             /* The result of shard/snapshot/audit.h, or NULL. */
 };
 
 struct comparison {
@@ -52,7 +52,7 @@ static struct base_bytes ask(struct comparison *run, struct replica *replica,
     const char *text;
     replica->status = admin_caller_ask_step(replica->caller, replica->address, replica->node,
                                             question, &text, &payload);
-    ADMIN_STORE(replica->refusal, "%s", text);
+    replica->refusal = admin_text("%s", text);
     return payload;
 }
 
@@ -121,7 +121,7 @@ static void read_views(struct comparison *run)
             show_progress(run, replica->node);
             if (replica->status == TORC_OK && sums.size != run->sums_size) {
                 replica->status = TORC_MALFORMED;
-                ADMIN_STORE(replica->refusal, "gives an answer that cannot be read");
+                replica->refusal = admin_text("gives an answer that cannot be read");
             }
             if (replica->status != TORC_OK)
                 continue;
@@ -185,9 +185,9 @@ static void judge(struct comparison *run)
         const struct replica *replica = &run->replicas[i];
         if (replica->sums == NULL && replica->status == TORC_DAMAGED)
             json_array_append_new(run->flaws, json_sprintf("shard %u: node %u %s", run->shard,
-                                                           replica->node, replica->refusal));
+                                                           replica->node, replica->refusal.text));
         else if (replica->sums == NULL)
-            leave_out(run, replica->node, replica->refusal);
+            leave_out(run, replica->node, replica->refusal.text);
         for (size_t j = 0; j < i && replica->sums != NULL; j++) {
             if (run->replicas[j].sums != NULL)
                 compare(run, &run->replicas[j], replica);
@@ -261,10 +261,10 @@ void admin_verify_rows(const struct admin_status *status, const struct cluster_m
 }
 
 enum torc_status admin_rows_read(const struct admin_status *status, uint32_t shard, uint32_t node,
-                                 FILE *out, char ret_refusal[ADMIN_ROWS_REFUSAL_SIZE])
+                                 FILE *out, struct admin_text *ret_refusal)
 {
     const struct admin_status_node *asked = admin_status_answering(status, node);
-    admin_store(ret_refusal, ADMIN_ROWS_REFUSAL_SIZE, "does not answer");
+    *ret_refusal = admin_text("does not answer");
     if (asked == NULL)
         return TORC_TIMEOUT;
     struct comparison run = comparison_of(status, shard, 1);
@@ -274,7 +274,7 @@ enum torc_status admin_rows_read(const struct admin_status *status, uint32_t sha
         .node = node, .address = asked->address, .caller = admin_caller_new(&status->cluster)};
     read_rows(&run);
     enum torc_status result = run.replicas[0].sums != NULL ? TORC_OK : run.replicas[0].status;
-    memcpy(ret_refusal, run.replicas[0].refusal, ADMIN_ROWS_REFUSAL_SIZE);
+    *ret_refusal = run.replicas[0].refusal;
     comparison_fini(&run);
     return result;
 }

@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "lib/base/bytes.h"
 #include "ring/cluster/map.h"
@@ -26,12 +27,11 @@ json_t *admin_rows_difference(uint32_t shard, struct admin_stored_rows one,
 void admin_verify_rows(const struct admin_status *status, const struct cluster_map_group *group,
                        json_t *flaws, json_t *uncompared);
 
-enum { ADMIN_ROWS_REFUSAL_SIZE = 128 };
 /* Has one node read all its rows of a shard, and compares them with no other replica's. Prints to `out` every
  * few seconds that the reading goes on. TORC_OK: the rows read back.
  * TORC_DAMAGED: they do not. Otherwise the node has not read them. Unless the result is TORC_OK, `ret_refusal`
  * has the end of a sentence that begins with "node N". The status must have a map. */
 enum torc_status admin_rows_read(const struct admin_status *status, uint32_t shard, uint32_t node,
-                                 FILE *out, char ret_refusal[ADMIN_ROWS_REFUSAL_SIZE]);
+                                 FILE *out, struct admin_text *ret_refusal);
 
 #endif /* TORC_ADMIN_INSPECT_VERIFY_ROWS_H */

@@ -83,7 +83,6 @@ static int key_add(const struct adoption *adoption, const struct net_key *half,
 static int record_keep(struct adoption *adoption, uint64_t version)
 {
     static struct admin_access_survey survey;
-    char error[NET_KEY_ERROR_SIZE];
     bool confirmed = admin_access_await(adoption->map, version, &survey);
     admin_access_survey_fini(&survey);
     adoption->map->access_version = version;
@@ -92,10 +91,10 @@ static int record_keep(struct adoption *adoption, uint64_t version)
     struct base_builder bytes = base_builder_empty(base_allocator_system());
     access_record_encode(&adoption->record, &bytes);
     enum torc_status status = net_small_file_make(
-        adoption->record_path.text, base_builder_bytes(&bytes), S_IRUSR | S_IWUSR, error);
+        adoption->record_path.text, base_builder_bytes(&bytes), S_IRUSR | S_IWUSR, admin_why);
     base_builder_fini(&bytes);
     if (status != TORC_OK && status != TORC_EXISTS)
-        return admin_fail("%s", error);
+        return admin_fail("%s", admin_why);
     if (!confirmed)
         admin_print(stderr, "Not all nodes have confirmed the keys yet. `torc-admin access list` "
                             "shows which have.\n");
@@ -134,10 +133,9 @@ static int adopt(struct adoption *adoption)
 static int kept_record_read(const struct adoption *adoption, struct access_record *record)
 {
     static uint8_t bytes[ACCESS_ENCODED_SIZE_MAX];
-    char error[NET_KEY_ERROR_SIZE];
     struct net_cluster_file cluster;
-    if (net_cluster_file_read(adoption->cluster_path.text, error, &cluster) != TORC_OK)
-        return admin_refuse("%s", error);
+    if (net_cluster_file_read(adoption->cluster_path.text, admin_why, &cluster) != TORC_OK)
+        return admin_refuse("%s", admin_why);
     if (memcmp(cluster.cluster, adoption->map->cluster.bytes, NET_CLUSTER_ID_SIZE) != 0)
         return admin_refuse("%s belongs to another cluster", adoption->dir);
     size_t size;

@@ -42,13 +42,12 @@ static int hand_over(const char *path)
 
 int admin_cluster_key_make(const char *path, struct net_key *ret_key)
 {
-    char error[NET_KEY_ERROR_SIZE];
     struct net_key_pair pair;
-    enum torc_status status = net_key_file_read(path, error, &pair);
+    enum torc_status status = net_key_file_read(path, admin_why, &pair);
     bool is_new = status == TORC_NOT_FOUND;
     if (is_new) {
         pair = net_key_pair_new();
-        status = net_key_file_write(path, &pair, error);
+        status = net_key_file_write(path, &pair, admin_why);
     }
     if (status == TORC_OK)
         *ret_key = pair.public_half;
@@ -56,17 +55,16 @@ int admin_cluster_key_make(const char *path, struct net_key *ret_key)
     if (status == TORC_OK && is_new)
         return hand_over(path);
     return status == TORC_OK        ? 0
-           : status == TORC_INVALID ? admin_refuse("%s", error)
-                                    : admin_fail("%s", error);
+           : status == TORC_INVALID ? admin_refuse("%s", admin_why)
+                                    : admin_fail("%s", admin_why);
 }
 
 /* The key comes first: a cluster file never lists a key that was not stored. */
 static int cluster_file_make(const char *dir, struct net_cluster_file *file)
 {
-    char error[NET_KEY_ERROR_SIZE];
     struct net_cluster_file found;
     struct admin_text path = admin_path(dir, "cluster.yaml");
-    enum torc_status status = net_cluster_file_read(path.text, error, &found);
+    enum torc_status status = net_cluster_file_read(path.text, admin_why, &found);
     if (status == TORC_OK && memcmp(found.cluster, file->cluster, sizeof(found.cluster)) != 0)
         return admin_refuse("%s belongs to another cluster, %s; name a new directory", dir,
                             admin_id_text(found.cluster, sizeof(found.cluster)).text);
@@ -75,11 +73,11 @@ static int cluster_file_make(const char *dir, struct net_cluster_file *file)
         return 0;
     }
     if (status != TORC_NOT_FOUND)
-        return admin_refuse("%s", error);
+        return admin_refuse("%s", admin_why);
     file->key_count = 1;
     int code = admin_cluster_key_make(admin_path(dir, "cluster.key").text, &file->keys[0]);
-    if (code == 0 && net_cluster_file_write(path.text, file, error) != TORC_OK)
-        code = admin_fail("%s", error);
+    if (code == 0 && net_cluster_file_write(path.text, file, admin_why) != TORC_OK)
+        code = admin_fail("%s", admin_why);
     return code;
 }
 
@@ -106,8 +104,7 @@ void admin_cluster_files_print(const char *dir)
 
 bool admin_file_try(const char *path, struct net_small_file *ret_file)
 {
-    char error[NET_KEY_ERROR_SIZE];
-    if (net_small_file_read_text(path, error, ret_file) == TORC_OK)
+    if (net_small_file_read_text(path, admin_why, ret_file) == TORC_OK)
         return true;
     ret_file->size = 0;
     return false;
@@ -115,12 +112,11 @@ bool admin_file_try(const char *path, struct net_small_file *ret_file)
 
 int admin_cluster_ca_make(const char *dir, const char *subject)
 {
-    char text[TLS_TEXT_SIZE];
     const struct admin_text cert = admin_path(dir, "ca.crt"), key = admin_path(dir, "ca.key");
     const struct tls_issue_files files = {cert.text, key.text};
-    return tls_issue_authority(&files, subject, ADMIN_CA_DAYS, text) == TORC_OK
+    return tls_issue_authority(&files, subject, ADMIN_CA_DAYS, admin_why) == TORC_OK
                ? 0
-               : admin_fail("%s", text);
+               : admin_fail("%s", admin_why);
 }
 
 void admin_cluster_password_make(char password[ADMIN_CLUSTER_PASSWORD_SIZE])

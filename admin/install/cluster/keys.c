@@ -37,9 +37,8 @@ static bool has_seed(const struct net_cluster_file *file, const char *seed)
 static int check_earlier_run(const char *dir, const struct net_cluster_file *wanted)
 {
     static struct net_cluster_file found;
-    char error[NET_KEY_ERROR_SIZE];
     struct admin_text path = admin_path(dir, "cluster.yaml");
-    if (net_cluster_file_read(path.text, error, &found) != TORC_OK ||
+    if (net_cluster_file_read(path.text, admin_why, &found) != TORC_OK ||
         memcmp(found.cluster, wanted->cluster, NET_CLUSTER_ID_SIZE) != 0)
         return 0; /* admin_cluster_files_make knows what to do. */
     for (size_t i = 0; i < wanted->seed_count; i++) {

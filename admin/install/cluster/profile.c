@@ -153,11 +153,10 @@ static int add_requested(struct profile *profile, const struct request *request)
 static int read_names(struct profile *profile)
 {
     static struct net_small_file file;
-    char error[NET_KEY_ERROR_SIZE];
     enum torc_status status =
-        net_small_file_read_text(path_of(profile, "names").text, error, &file);
+        net_small_file_read_text(path_of(profile, "names").text, admin_why, &file);
     if (status != TORC_OK)
-        return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
+        return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", admin_why);
     return add_each(profile, admin_text_of(admin_file_bytes(&file)).text, 0 /* port */);
 }
 
@@ -198,11 +197,10 @@ static int choose_size(struct profile *profile, const char *word)
 static int read_size(struct profile *profile)
 {
     static struct net_small_file file;
-    char error[NET_KEY_ERROR_SIZE];
     struct admin_text path = path_of(profile, "size");
-    enum torc_status status = net_small_file_read_text(path.text, error, &file);
+    enum torc_status status = net_small_file_read_text(path.text, admin_why, &file);
     if (status != TORC_OK)
-        return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
+        return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", admin_why);
     struct admin_text word = admin_text_of(admin_file_bytes(&file));
     word.text[strcspn(word.text, HOST_SEPARATORS)] = '\0';
     if (!admin_invite_size_read(word.text, &profile->is_auto))
@@ -235,16 +233,15 @@ static int put(struct profile *profile, enum admin_invite_file which,
 
 static int issue(struct profile *profile, uint64_t days, bool keeps_old)
 {
-    char text[TLS_TEXT_SIZE];
     struct admin_text ca_cert = ca_path_of(profile, "ca.crt");
     struct admin_text ca_key = ca_path_of(profile, "ca.key");
     const struct tls_issue_files authority = {ca_cert.text, ca_key.text};
     struct tls_issue_texts texts = tls_issue_texts_empty();
     size_t count;
     if (tls_issue_server_texts(&authority, all_names(profile, &count),
-                               days != 0 ? (uint32_t)days : ADMIN_CERTIFICATE_DAYS, text,
+                               days != 0 ? (uint32_t)days : ADMIN_CERTIFICATE_DAYS, admin_why,
                                &texts) != TORC_OK)
-        return admin_fail("%s", text);
+        return admin_fail("%s", admin_why);
     int code = put(profile, ADMIN_INVITE_TLS_KEY, &texts.key, keeps_old);
     if (code == 0)
         code = put(profile, ADMIN_INVITE_TLS_CERT, &texts.cert, keeps_old);
@@ -269,12 +266,11 @@ static int put_cluster_file(struct profile *profile, const struct net_cluster_fi
 
 static int read_other_files(struct profile *profile)
 {
-    char error[NET_KEY_ERROR_SIZE];
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++) {
         if (!profile->changes[i].is_new &&
-            net_small_file_read_text(path_of(profile, admin_invite_names[i]).text, error,
+            net_small_file_read_text(path_of(profile, admin_invite_names[i]).text, admin_why,
                                      &profile->invite.files[i]) != TORC_OK)
-            return admin_refuse("%s", error);
+            return admin_refuse("%s", admin_why);
     }
     return 0;
 }
@@ -329,11 +325,10 @@ static void link_with_source(const struct profile *profile, const char *dir, con
 static const struct admin_invite *previous_invite(const struct profile *profile)
 {
     static struct admin_invite previous;
-    char error[NET_KEY_ERROR_SIZE];
     FILE *in = fopen(path_of(profile, "invite").text, "re");
     if (in == NULL)
         return NULL;
-    bool is_read = admin_invite_read(in, error, &previous);
+    bool is_read = admin_invite_read(in, admin_why, &previous);
     fclose(in);
     return is_read && memcmp(previous.cluster.cluster, profile->cluster.cluster,
                              NET_CLUSTER_ID_SIZE) == 0
@@ -397,7 +392,6 @@ static int publish(struct profile *profile, bool agreed)
 {
     static struct admin_invite parsed;
     struct admin_batch batch;
-    char error[NET_KEY_ERROR_SIZE];
     if (read_other_files(profile) != 0)
         return 2;
     const struct admin_invite *previous = previous_invite(profile);
@@ -411,11 +405,11 @@ static int publish(struct profile *profile, bool agreed)
     profile->invite.auto_hosts = profile->is_auto ? host_count(profile) : 0;
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_invite_write(&profile->invite, &text);
-    int code = admin_invite_parse(base_builder_bytes(&text), error, &parsed)
+    int code = admin_invite_parse(base_builder_bytes(&text), admin_why, &parsed)
                    ? admin_review_invite(&profile->invite, previous, profile->dir,
                                          ca_path_of(profile, "ca.crt").text, hosts_of(profile),
                                          agreed, &profile->expiry_s)
-                   : admin_refuse("the files of %s make no invite: %s", profile->dir, error);
+                   : admin_refuse("the files of %s make no invite: %s", profile->dir, admin_why);
     base_builder_clear(&text);
     if (code == 0) {
         admin_batch_begin(&batch);
@@ -565,7 +559,6 @@ int admin_cluster_new_main(int argc, char **argv)
 /* Call close_profile afterwards, also after a failure. */
 static int open_profile(struct profile *profile, const char *dir, bool locks)
 {
-    char error[NET_KEY_ERROR_SIZE];
     memset(profile, 0, sizeof(*profile));
     profile->lock_fd = -1;
     if (dir == NULL || strlen(dir) >= DIR_SIZE)
@@ -575,9 +568,9 @@ static int open_profile(struct profile *profile, const char *dir, bool locks)
     profile->lock_fd = locks ? open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     if (profile->lock_fd >= 0 && !admin_lock(profile->lock_fd))
         return admin_fail("another command uses the profile %s; wait until it has finished", dir);
-    if (net_cluster_file_read(path_of(profile, "cluster.yaml").text, error, &profile->cluster) !=
-        TORC_OK)
-        return admin_refuse("%s", error);
+    if (net_cluster_file_read(path_of(profile, "cluster.yaml").text, admin_why,
+                              &profile->cluster) != TORC_OK)
+        return admin_refuse("%s", admin_why);
     return read_size(profile) != 0 ? 2 : read_names(profile);
 }
 
@@ -647,7 +640,6 @@ static int check_own_names(const struct profile *profile, const struct request *
 /* The profile cannot make the operator's certificate again. So it stays, and only the lists grow. */
 static int keep_own_certificate(struct profile *profile, const struct request *request)
 {
-    char text[TLS_TEXT_SIZE];
     if (request->valid_ms != 0 || (request->hosts == NULL && request->names == NULL))
         return admin_refuse("%s/tls.crt is not from the profile's CA, so this command cannot renew "
                             "it; nothing was changed. Get a new one " OWN_HELP
@@ -655,11 +647,11 @@ static int keep_own_certificate(struct profile *profile, const struct request *r
                             profile->dir);
     if (read_other_files(profile) != 0)
         return 2;
-    struct tls_context *context = admin_review_load(&profile->invite, profile->dir, text);
+    struct tls_context *context = admin_review_load(&profile->invite, profile->dir, admin_why);
     if (context == NULL)
-        return admin_refuse("no router could start: %s; nothing was changed", text);
+        return admin_refuse("no router could start: %s; nothing was changed", admin_why);
     struct admin_review_hosts seeds = {hosts_of(profile).items, profile->cluster.seed_count};
-    bool had_hosts = admin_review_lacking(context, NULL /* old */, seeds, text) < seeds.count;
+    bool had_hosts = admin_review_lacking(context, NULL /* old */, seeds, admin_why) < seeds.count;
     int code = check_own_names(profile, request, context, had_hosts);
     tls_context_free(context);
     return code != 0 ? code : add_requested(profile, request);
@@ -668,9 +660,8 @@ static int keep_own_certificate(struct profile *profile, const struct request *r
 /* A key that does not match may be the operator's, whose certificate was still to come. */
 static bool has_matching_key(const struct profile *profile)
 {
-    char text[TLS_TEXT_SIZE];
-    struct tls_context *context = admin_review_load_files(path_of(profile, "tls.crt").text,
-                                                          path_of(profile, "tls.key").text, text);
+    struct tls_context *context = admin_review_load_files(
+        path_of(profile, "tls.crt").text, path_of(profile, "tls.key").text, admin_why);
     bool matches = context != NULL;
     tls_context_free(context);
     return matches;

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/hash.h"
 #include "router/tls/inspect.h"
 
@@ -25,7 +26,6 @@ static uint64_t tag_of_text(struct base_bytes text)
 
 void admin_secrets_of(const struct admin_invite *invite, struct admin_secrets *ret_secrets)
 {
-    char text[TLS_TEXT_SIZE];
     struct net_key key;
     struct tls_context *context;
     *ret_secrets = (struct admin_secrets){0};
@@ -36,7 +36,7 @@ void admin_secrets_of(const struct admin_invite *invite, struct admin_secrets *r
     const struct tls_context_config names = {.cert_file = "tls.crt", .key_file = "tls.key"};
     const struct tls_context_texts texts = {admin_invite_content(invite, ADMIN_INVITE_TLS_CERT),
                                             admin_invite_content(invite, ADMIN_INVITE_TLS_KEY)};
-    if (tls_context_parse(&names, &texts, text, &context) != TORC_OK)
+    if (tls_context_parse(&names, &texts, admin_why, &context) != TORC_OK)
         return;
     struct base_bytes issuer = base_bytes_text(tls_inspect_issuer(context, ret_secrets->issuer));
     ret_secrets->tags[ADMIN_SECRET_CA][0] =

@@ -48,19 +48,19 @@ size_t admin_review_lacking(const struct tls_context *context, const struct tls_
 
 void admin_review_lockouts(const struct tls_context *old, const struct tls_context *fresh,
                            struct admin_review_hosts hosts, bool is_ca_agreed,
-                           char harm[ADMIN_REVIEW_TEXT_SIZE])
+                           struct admin_text *harm)
 {
     char before[TLS_TEXT_SIZE], after[TLS_TEXT_SIZE], lost[TLS_TEXT_SIZE];
     if (!is_ca_agreed && !tls_inspect_same_issuer(old, fresh))
-        admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
-                     "The new certificate is from another CA (%s). Clients that trust only the "
-                     "former CA (%s) will be unable to connect.\n",
-                     tls_inspect_issuer(fresh, after), tls_inspect_issuer(old, before));
+        admin_text_add(harm,
+                       "The new certificate is from another CA (%s). Clients that trust only the "
+                       "former CA (%s) will be unable to connect.\n",
+                       tls_inspect_issuer(fresh, after), tls_inspect_issuer(old, before));
     if (admin_review_lacking(fresh, old, hosts, lost) > 0)
-        admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
-                     "The new certificate lacks names of the former one. Clients that dial %s "
-                     "will be unable to connect.\n",
-                     lost);
+        admin_text_add(harm,
+                       "The new certificate lacks names of the former one. Clients that dial %s "
+                       "will be unable to connect.\n",
+                       lost);
 }
 
 bool admin_review_agree(enum admin_trait kind, const char *question, const char *harm)
@@ -76,65 +76,61 @@ bool admin_review_agree(enum admin_trait kind, const char *question, const char 
 /* A chain that lacks an intermediate certificate looks the same as one with a private root. If the former chain `old`,
  * which may be NULL, was as doubtful, clients lose nothing. */
 static int check_chain(const struct tls_context *context, const struct tls_context *old,
-                       const char *dir, const char *path, char harm[ADMIN_REVIEW_TEXT_SIZE],
+                       const char *dir, const char *path, struct admin_text *harm,
                        int64_t *ret_expiry_s)
 {
-    char text[TLS_TEXT_SIZE];
     int64_t old_expiry_s = INT64_MAX;
     bool was_unknown =
-        old != NULL && tls_inspect_trust(old, path, text, &old_expiry_s) == TLS_TRUST_UNKNOWN;
+        old != NULL && tls_inspect_trust(old, path, admin_why, &old_expiry_s) == TLS_TRUST_UNKNOWN;
     *ret_expiry_s = tls_context_expiry_s(context);
-    enum tls_trust trust = tls_inspect_trust(context, path, text, ret_expiry_s);
+    enum tls_trust trust = tls_inspect_trust(context, path, admin_why, ret_expiry_s);
     if (trust == TLS_TRUST_BROKEN)
         return admin_refuse("clients would refuse the chain of %s/tls.crt and %s (%s)" UNCHANGED,
-                            dir, path, text);
+                            dir, path, admin_why);
     if (trust == TLS_TRUST_UNKNOWN && !was_unknown)
-        admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
-                     "The certificate's chain ends at %s, which is neither in %s nor among this "
-                     "machine's CAs. If that is an intermediate CA, clients will be unable to "
-                     "connect: append its certificate to tls.crt. If it is your root CA, append "
-                     "it to ca.crt.\n",
-                     tls_inspect_issuer(context, text), path);
+        admin_text_add(harm,
+                       "The certificate's chain ends at %s, which is neither in %s nor among this "
+                       "machine's CAs. If that is an intermediate CA, clients will be unable to "
+                       "connect: append its certificate to tls.crt. If it is your root CA, append "
+                       "it to ca.crt.\n",
+                       tls_inspect_issuer(context, admin_why), path);
     return 0;
 }
 
 static void compare_cluster_keys(const struct admin_invite *invite,
-                                 const struct admin_invite *previous,
-                                 char harm[ADMIN_REVIEW_TEXT_SIZE])
+                                 const struct admin_invite *previous, struct admin_text *harm)
 {
     struct net_key used;
     if (admin_invite_key(previous, ADMIN_INVITE_CLUSTER_KEY, &used) &&
         !net_cluster_file_lists(&invite->cluster, &used))
-        admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
-                     "cluster.yaml no longer lists the cluster key of the previous invite. Nodes "
-                     "that run with that key will be cut off from other nodes and from routers: "
-                     "keep both keys listed until every node has restarted.\n");
+        admin_text_add(harm,
+                       "cluster.yaml no longer lists the cluster key of the previous invite. Nodes "
+                       "that run with that key will be cut off from other nodes and from routers: "
+                       "keep both keys listed until every node has restarted.\n");
 }
 
 static void find_revived(const struct admin_invite *invite, const struct admin_invite *previous,
-                         char harm[ADMIN_REVIEW_TEXT_SIZE])
+                         struct admin_text *harm)
 {
     struct admin_secrets before, now;
     admin_secrets_of(previous, &before);
     admin_secrets_of(invite, &now);
     for (enum admin_secret kind = 0; kind < ADMIN_SECRET_KINDS; kind++) {
         if (admin_retired_hits(&previous->retired, kind, &now, &before))
-            admin_append(harm, ADMIN_REVIEW_TEXT_SIZE,
-                         "This brings back %s that the profile has replaced.\n",
-                         admin_secret_names[kind]);
+            admin_text_add(harm, "This brings back %s that the profile has replaced.\n",
+                           admin_secret_names[kind]);
     }
 }
 
 static int review(const struct tls_context *context, const struct tls_context *old,
                   const struct admin_invite *invite, const struct admin_invite *previous,
-                  const char *dir, char harm[ADMIN_REVIEW_TEXT_SIZE],
-                  struct admin_review_hosts hosts)
+                  const char *dir, struct admin_text *harm, struct admin_review_hosts hosts)
 {
-    char text[TLS_TEXT_SIZE];
-    if (!admin_review_is_usable(context, text))
-        return admin_refuse("clients would refuse %s/tls.crt: %s" UNCHANGED, dir, text);
-    if (admin_review_lacking(context, NULL /* old */, hosts, text) > 0)
-        printf("note: the certificate lacks %s; clients must reach routers by other names\n", text);
+    if (!admin_review_is_usable(context, admin_why))
+        return admin_refuse("clients would refuse %s/tls.crt: %s" UNCHANGED, dir, admin_why);
+    if (admin_review_lacking(context, NULL /* old */, hosts, admin_why) > 0)
+        printf("note: the certificate lacks %s; clients must reach routers by other names\n",
+               admin_why);
     if (previous == NULL)
         return 0;
     if (old != NULL)
@@ -148,21 +144,21 @@ int admin_review_invite(const struct admin_invite *invite, const struct admin_in
                         const char *dir, const char *ca_cert, struct admin_review_hosts hosts,
                         bool agreed, int64_t *ret_expiry_s)
 {
-    char text[TLS_TEXT_SIZE], harm[ADMIN_REVIEW_TEXT_SIZE] = "";
-    struct tls_context *context = admin_review_load(invite, dir, text);
+    struct admin_text harm = {""};
+    struct tls_context *context = admin_review_load(invite, dir, admin_why);
     if (context == NULL)
-        return admin_refuse("no router could start: %s" UNCHANGED, text);
-    struct tls_context *old = previous != NULL ? admin_review_load(previous, dir, text) : NULL;
-    int code = review(context, old, invite, previous, dir, harm, hosts);
+        return admin_refuse("no router could start: %s" UNCHANGED, admin_why);
+    struct tls_context *old = previous != NULL ? admin_review_load(previous, dir, admin_why) : NULL;
+    int code = review(context, old, invite, previous, dir, &harm, hosts);
     if (code == 0)
-        code = check_chain(context, old, dir, ca_cert, harm, ret_expiry_s);
+        code = check_chain(context, old, dir, ca_cert, &harm, ret_expiry_s);
     tls_context_free(old);
     tls_context_free(context);
     admin_agree_name_cluster(dir, invite->cluster.cluster);
-    if (code == 0 && agreed && harm[0] != '\0')
-        admin_print(stderr, "warning: %s", harm);
+    if (code == 0 && agreed && harm.text[0] != '\0')
+        admin_print(stderr, "warning: %s", harm.text);
     if (code == 0 && !agreed &&
-        !admin_review_agree(ADMIN_INTERRUPTS_CLIENTS, "Write the invites?", harm))
+        !admin_review_agree(ADMIN_INTERRUPTS_CLIENTS, "Write the invites?", harm.text))
         code = 1;
     return code;
 }

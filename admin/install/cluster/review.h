@@ -6,10 +6,9 @@
 #define TORC_ADMIN_INSTALL_CLUSTER_REVIEW_H
 
 #include "admin/cli/frame.h"
+#include "admin/cli/text.h"
 #include "admin/install/cluster/invite.h"
 #include "router/tls/context.h"
-
-enum { ADMIN_REVIEW_TEXT_SIZE = 4096 };
 
 /* The names and IP addresses by which clients may reach routers. */
 struct admin_review_hosts {
@@ -35,7 +34,7 @@ size_t admin_review_lacking(const struct tls_context *context, const struct tls_
  * `is_ca_agreed`: the operator has said yes to another CA before. */
 void admin_review_lockouts(const struct tls_context *old, const struct tls_context *fresh,
                            struct admin_review_hosts hosts, bool is_ca_agreed,
-                           char harm[ADMIN_REVIEW_TEXT_SIZE]);
+                           struct admin_text *harm);
 
 /* Names the harm, which may be empty, and passes the gate admin_agree. */
 bool admin_review_agree(enum admin_trait kind, const char *question, const char *harm);

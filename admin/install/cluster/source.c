@@ -13,37 +13,34 @@
 static const char *const shared_names[ADMIN_SHARED_FILES] = {"ca.key", "ca.crt", "password",
                                                              "passwords"};
 
-static int check_read(enum torc_status status, bool is_needed, const char *error,
-                      struct net_small_file *file)
+static int check_read(enum torc_status status, bool is_needed, struct net_small_file *file)
 {
     if (status == TORC_NOT_FOUND && !is_needed)
         file->size = 0;
     else if (status != TORC_OK)
-        return admin_refuse("%s; --standby-of must be the profile of the source", error);
+        return admin_refuse("%s; --standby-of must be the profile of the source", admin_why);
     return 0;
 }
 
 static int text_read(const char *dir, const char *name, bool is_needed,
                      struct net_small_file *ret_file)
 {
-    char error[NET_KEY_ERROR_SIZE];
-    return check_read(net_small_file_read_text(admin_path(dir, name).text, error, ret_file),
-                      is_needed, error, ret_file);
+    return check_read(net_small_file_read_text(admin_path(dir, name).text, admin_why, ret_file),
+                      is_needed, ret_file);
 }
 
 int admin_source_profile_read(const char *dir, struct admin_source_profile *ret_source)
 {
-    char error[NET_KEY_ERROR_SIZE];
     ret_source->dir = dir;
-    enum torc_status status =
-        net_cluster_file_read(admin_path(dir, "cluster.yaml").text, error, &ret_source->cluster);
-    if (check_read(status, true /* is_needed */, error, NULL) != 0)
+    enum torc_status status = net_cluster_file_read(admin_path(dir, "cluster.yaml").text, admin_why,
+                                                    &ret_source->cluster);
+    if (check_read(status, true /* is_needed */, NULL) != 0)
         return 2;
     /* These are copied to the byte, since blanks count in a password. */
     for (enum admin_shared_file i = 0; i < ADMIN_SHARED_FILES; i++) {
         struct net_small_file *file = &ret_source->shared[i];
-        status = net_small_file_read(admin_path(dir, shared_names[i]).text, error, file);
-        if (check_read(status, i == ADMIN_SHARED_CA_CERT, error, file) != 0)
+        status = net_small_file_read(admin_path(dir, shared_names[i]).text, admin_why, file);
+        if (check_read(status, i == ADMIN_SHARED_CA_CERT, file) != 0)
             return 2;
     }
     if (text_read(dir, "names", false /* is_needed */, &ret_source->names) != 0 ||
@@ -60,13 +57,12 @@ int admin_source_profile_copy(const struct admin_source_profile *source, const c
                               struct admin_batch *batch)
 {
     static struct net_small_file found;
-    char error[NET_KEY_ERROR_SIZE];
     struct net_file_owner owner;
     int code = 0;
     for (enum admin_shared_file i = 0; i < ADMIN_SHARED_FILES && code == 0; i++) {
         const struct base_bytes content = admin_file_bytes(&source->shared[i]);
         struct admin_text path = admin_path(dir, shared_names[i]);
-        enum torc_status status = net_small_file_read(path.text, error, &found);
+        enum torc_status status = net_small_file_read(path.text, admin_why, &found);
         if (content.size == 0 ||
             (status == TORC_OK && base_bytes_equal(content, admin_file_bytes(&found))))
             continue;
@@ -100,14 +96,13 @@ void admin_source_profile_link(const struct admin_source_profile *source, const 
 
 void admin_source_profile_check_names(const struct admin_source_profile *source, const char *names)
 {
-    char text[TLS_TEXT_SIZE];
     struct admin_text lacking = {""};
     const struct tls_context_config labels = {.cert_file = "tls.crt", .key_file = "tls.key"};
     const struct tls_context_texts texts = {admin_file_bytes(&source->cert),
                                             admin_file_bytes(&source->key)};
     struct tls_context *context;
     if (names == NULL || !source->can_issue ||
-        tls_context_parse(&labels, &texts, text, &context) != TORC_OK)
+        tls_context_parse(&labels, &texts, admin_why, &context) != TORC_OK)
         return;
     char *copy = strdup(names);
     TORC_ASSERT(copy != NULL);

@@ -25,10 +25,9 @@ enum { PAUSE_MS = 100, QUIET_MS = 5000, REASON_SIZE = 4096, ROUTER_PORT = 7379 }
 
 static int key_read(const char *dir, const char *name, struct net_key *ret_key)
 {
-    char error[NET_KEY_ERROR_SIZE];
     struct net_key_pair pair;
-    if (net_key_file_read(admin_path(dir, name).text, error, &pair) != TORC_OK)
-        return admin_refuse("%s" FILES_HELP, error);
+    if (net_key_file_read(admin_path(dir, name).text, admin_why, &pair) != TORC_OK)
+        return admin_refuse("%s" FILES_HELP, admin_why);
     *ret_key = pair.public_half;
     explicit_bzero(&pair, sizeof(pair));
     return 0;

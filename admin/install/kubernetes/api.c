@@ -58,9 +58,8 @@ const char *admin_kube_kind_name(enum admin_kube_kind kind)
 static int read_line(const char *dir, const char *name, char ret_line[TEXT_SIZE])
 {
     static struct net_small_file file;
-    char error[NET_KEY_ERROR_SIZE];
-    if (net_small_file_read(admin_text("%s/%s", dir, name).text, error, &file) != TORC_OK)
-        return admin_refuse("%s; the pod needs the token of a ServiceAccount", error);
+    if (net_small_file_read(admin_text("%s/%s", dir, name).text, admin_why, &file) != TORC_OK)
+        return admin_refuse("%s; the pod needs the token of a ServiceAccount", admin_why);
     admin_store(ret_line, TEXT_SIZE, "%.*s", (int)file.size, (const char *)file.bytes);
     ret_line[strcspn(ret_line, "\r\n")] = '\0';
     return 0;

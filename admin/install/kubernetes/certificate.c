@@ -48,7 +48,6 @@ int admin_kube_certificate_renew(const struct admin_kube_round *round, bool *ret
     static const char *hosts[TLS_FACTS_NAMES_MAX + 1];
     static const char *const files[] = {"tls.crt", "tls.key", "ca.crt", "ca.key"};
     struct admin_text paths[4];
-    char text[TLS_TEXT_SIZE];
     for (size_t i = 0; i < 4; i++)
         paths[i] = admin_path(round->profile, files[i]);
     const struct tls_issue_files server = {paths[0].text, paths[1].text},
@@ -57,8 +56,8 @@ int admin_kube_certificate_renew(const struct admin_kube_round *round, bool *ret
     if (access(authority.key_file, F_OK) != 0 ||
         !tls_issue_has_made(server.cert_file, authority.cert_file))
         return 0;
-    if (!tls_facts_read(server.cert_file, text, &facts))
-        return admin_fail("%s", text);
+    if (!tls_facts_read(server.cert_file, admin_why, &facts))
+        return admin_fail("%s", admin_why);
     const size_t name_count = facts.name_count;
     if (add_names(&facts, round->names) != 0)
         return 2;
@@ -67,8 +66,8 @@ int admin_kube_certificate_renew(const struct admin_kube_round *round, bool *ret
         return 0;
     for (size_t i = 0; i < facts.name_count; i++)
         hosts[i] = facts.names[i];
-    if (tls_issue_server(&server, &authority, hosts, CERTIFICATE_DAYS, text) != TORC_OK)
-        return admin_fail("the routers' certificate cannot be renewed: %s", text);
+    if (tls_issue_server(&server, &authority, hosts, CERTIFICATE_DAYS, admin_why) != TORC_OK)
+        return admin_fail("the routers' certificate cannot be renewed: %s", admin_why);
     *ret_is_renewed = true;
     return 0;
 }

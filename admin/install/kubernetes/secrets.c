@@ -137,7 +137,6 @@ static int create_draft(const struct admin_kube_round *round)
 
 static int write_part(const struct admin_kube_round *round, const struct part *part, json_t *body)
 {
-    char error[NET_KEY_ERROR_SIZE];
     const char *name;
     json_t *value;
     json_object_foreach(json_object_get(body, "data"), name, value)
@@ -148,8 +147,8 @@ static int write_part(const struct admin_kube_round *round, const struct part *p
                                               ? decode(value)
                                               : base_bytes_text(json_string_value(value));
         if (net_small_file_replace(admin_path(round->profile, name).text, content,
-                                   S_IRUSR | S_IWUSR, NULL /* owner */, error) != TORC_OK)
-            return admin_fail("%s", error);
+                                   S_IRUSR | S_IWUSR, NULL /* owner */, admin_why) != TORC_OK)
+            return admin_fail("%s", admin_why);
     }
     return 0;
 }

@@ -102,13 +102,13 @@ bool admin_process_runs(struct admin_process process, const char *mark)
     _exit(127);
 }
 
-struct admin_process admin_process_start(char *const *argv, const char *log, char *ret_error,
-                                         size_t error_size)
+struct admin_process admin_process_start(char *const *argv, const char *log,
+                                         struct admin_text *ret_error)
 {
     int fds[2];
     int log_fd = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (log_fd < 0 || pipe2(fds, O_CLOEXEC) != 0) {
-        snprintf(ret_error, error_size, "%s: %s", log, strerror(errno));
+        *ret_error = admin_text("%s: %s", log, strerror(errno));
         if (log_fd >= 0)
             close(log_fd);
         return (struct admin_process){0, 0};
@@ -127,7 +127,7 @@ struct admin_process admin_process_start(char *const *argv, const char *log, cha
     close(fds[0]);
     if (pid > 0)
         waitpid(pid, NULL, 0);
-    snprintf(ret_error, error_size, "%s cannot be started: %s", argv[0], strerror(error));
+    *ret_error = admin_text("%s cannot be started: %s", argv[0], strerror(error));
     return (struct admin_process){0, 0};
 }
 

@@ -32,8 +32,8 @@ bool admin_process_runs(struct admin_process process, const char *mark);
  * errors are appended to the file `log`. If it cannot be started, returns pid 0 and writes the
  * reason.
  */
-struct admin_process admin_process_start(char *const *argv, const char *log, char *ret_error,
-                                         size_t error_size);
+struct admin_process admin_process_start(char *const *argv, const char *log,
+                                         struct admin_text *ret_error);
 
 /* Prints the last `line_count` lines of a file, each after `indent`, or nothing if there is no such
  * file. */

@@ -20,10 +20,9 @@ static struct tls_facts present; /* Describes the profile's tls.crt. */
  * name decides. */
 static int present_read(const struct admin_rotate *rotation, bool *ret_is_own)
 {
-    char text[TLS_TEXT_SIZE];
     uint64_t maker;
-    if (!tls_facts_read(admin_path(rotation->folder.profile, "tls.crt").text, text, &present))
-        return admin_fail("%s", text);
+    if (!tls_facts_read(admin_path(rotation->folder.profile, "tls.crt").text, admin_why, &present))
+        return admin_fail("%s", admin_why);
     *ret_is_own = admin_trust_is_profile_ca(present.issuer, &maker);
     return 0;
 }
@@ -38,16 +37,15 @@ static int bundle_write(const struct admin_rotate_folder *folder, const char *fi
                         const char *second)
 {
     static struct net_small_file file;
-    char error[NET_KEY_ERROR_SIZE];
     struct base_builder bundle = base_builder_empty(base_allocator_system());
     int code = 0;
     for (size_t i = 0; i < 2 && code == 0; i++) {
         struct admin_text path = admin_path(folder->own, i == 0 ? first : second);
-        enum torc_status status = net_small_file_read_text(path.text, error, &file);
+        enum torc_status status = net_small_file_read_text(path.text, admin_why, &file);
         if (status == TORC_OK)
             base_builder_append(&bundle, admin_file_bytes(&file));
         else if (status != TORC_NOT_FOUND)
-            code = admin_fail("%s", error);
+            code = admin_fail("%s", admin_why);
         if (bundle.size > 0 && bundle.data[bundle.size - 1] != '\n')
             base_builder_text(&bundle, "\n");
     }
@@ -100,13 +98,12 @@ static void host_add(const struct tls_context *context, const char *address)
 /* A rebuilt profile has the certificate of one machine, which lacks the machines that joined after its last invite. */
 static void hosts_restore(const struct admin_rotate *rotation)
 {
-    char text[TLS_TEXT_SIZE];
     const char *profile = rotation->folder.profile;
     if (admin_has_file(rotation->folder.own, "old-ca.key"))
         return;
     /* After a crash in the middle of the switch, the key does not match. All hosts are then added. */
     struct tls_context *context = admin_review_load_files(
-        admin_path(profile, "tls.crt").text, admin_path(profile, "tls.key").text, text);
+        admin_path(profile, "tls.crt").text, admin_path(profile, "tls.key").text, admin_why);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
         if (admin_rotate_has_node(rotation, &rotation->map.nodes[at]))
             host_add(context, rotation->map.nodes[at].address);
@@ -138,7 +135,6 @@ static int names_restore(const char *profile)
 
 static int server_issue(const struct admin_rotate_folder *folder)
 {
-    char text[TLS_TEXT_SIZE];
     const char *hosts[TLS_FACTS_NAMES_MAX + 1] = {"localhost"};
     const struct admin_text ca_cert = admin_path(folder->own, "ca.crt"),
                             ca_key = admin_path(folder->own, "ca.key");
@@ -148,8 +144,8 @@ static int server_issue(const struct admin_rotate_folder *folder)
                                  server = {cert.text, key.text};
     for (size_t i = 0; i < present.name_count; i++)
         hosts[i] = present.names[i];
-    if (tls_issue_server(&server, &authority, hosts, ADMIN_CERTIFICATE_DAYS, text) != TORC_OK)
-        return admin_fail("%s", text);
+    if (tls_issue_server(&server, &authority, hosts, ADMIN_CERTIFICATE_DAYS, admin_why) != TORC_OK)
+        return admin_fail("%s", admin_why);
     return 0;
 }
 

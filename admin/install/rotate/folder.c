@@ -19,21 +19,19 @@ enum { SECRET = S_IRUSR | S_IWUSR, PUBLIC = SECRET | S_IRGRP | S_IROTH };
 
 int admin_rotate_write(const char *dir, const char *name, struct base_bytes content)
 {
-    char error[NET_KEY_ERROR_SIZE];
     struct net_file_owner owner;
     if (net_small_file_replace(admin_path(dir, name).text, content,
                                strstr(name, ".crt") != NULL ? PUBLIC : SECRET,
-                               admin_cluster_files_owner(dir, &owner), error) != TORC_OK)
-        return admin_fail("%s", error);
+                               admin_cluster_files_owner(dir, &owner), admin_why) != TORC_OK)
+        return admin_fail("%s", admin_why);
     return 0;
 }
 
 int admin_rotate_copy(const char *from_dir, const char *from, const char *dir, const char *name)
 {
     static struct net_small_file file;
-    char error[NET_KEY_ERROR_SIZE];
-    if (net_small_file_read(admin_path(from_dir, from).text, error, &file) != TORC_OK)
-        return admin_fail("%s", error);
+    if (net_small_file_read(admin_path(from_dir, from).text, admin_why, &file) != TORC_OK)
+        return admin_fail("%s", admin_why);
     return admin_rotate_write(dir, name, admin_file_bytes(&file));
 }
 
@@ -48,12 +46,11 @@ int admin_rotate_keep_old(const struct admin_rotate_folder *folder, const char *
 static int read_taken(struct admin_rotate_folder *folder)
 {
     static struct net_small_file file;
-    char error[NET_KEY_ERROR_SIZE];
     struct admin_text path = admin_path(folder->own, "step");
-    enum torc_status status = net_small_file_read(path.text, error, &file);
+    enum torc_status status = net_small_file_read(path.text, admin_why, &file);
     folder->taken = 0;
     if (status != TORC_OK)
-        return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
+        return status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", admin_why);
     if (file.size != 2 || file.bytes[0] < '1' || file.bytes[0] > '9')
         return admin_refuse("%s is damaged; it must have the number of the last step", path.text);
     folder->taken = (unsigned)(file.bytes[0] - '0');

@@ -32,16 +32,15 @@ static struct {                    /* The nodes' last answers about their caller
 static int keys_read(const struct admin_rotate *rotation, struct keys *ret_keys)
 {
     const char *own = rotation->folder.own;
-    char error[NET_KEY_ERROR_SIZE];
     *ret_keys = (struct keys){.is_rebuilt = !admin_has_file(own, old_files[ADMIN])};
     for (enum key key = CLUSTER; key < KEY_COUNT; key++) {
-        if (net_key_file_read(admin_path(own, new_files[key]).text, error, &ret_keys->new[key]) !=
-            TORC_OK)
-            return admin_fail("%s", error);
+        if (net_key_file_read(admin_path(own, new_files[key]).text, admin_why,
+                              &ret_keys->new[key]) != TORC_OK)
+            return admin_fail("%s", admin_why);
         if ((key != ADMIN || !ret_keys->is_rebuilt) &&
-            net_key_file_read(admin_path(own, old_files[key]).text, error, &ret_keys->old[key]) !=
-                TORC_OK)
-            return admin_fail("%s", error);
+            net_key_file_read(admin_path(own, old_files[key]).text, admin_why,
+                              &ret_keys->old[key]) != TORC_OK)
+            return admin_fail("%s", admin_why);
     }
     return 0;
 }
@@ -71,10 +70,9 @@ static int install(const struct admin_rotate *rotation, enum key key)
 static int cluster_file_write(const struct admin_rotate *rotation,
                               const struct net_cluster_file *file)
 {
-    char error[NET_KEY_ERROR_SIZE];
     if (net_cluster_file_replace(admin_path(rotation->folder.profile, "cluster.yaml").text, file,
-                                 error) != TORC_OK)
-        return admin_fail("%s", error);
+                                 admin_why) != TORC_OK)
+        return admin_fail("%s", admin_why);
     return admin_cluster_invites_write(rotation->folder.profile);
 }
 

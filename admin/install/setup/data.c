@@ -14,10 +14,9 @@ static const struct store_directory_expectation expectation = {.feature_level_ma
 
 bool admin_setup_data_storage(const char *dir, uint8_t *ret_id)
 {
-    char text[STORE_DIRECTORY_TEXT_SIZE];
     struct store_superblock superblock;
-    if (dir[0] == '\0' ||
-        store_directory_inspect(dir, &expectation, &superblock, text, sizeof(text)) != TORC_OK)
+    if (dir[0] == '\0' || store_directory_inspect(dir, &expectation, &superblock, admin_why,
+                                                  sizeof(admin_why)) != TORC_OK)
         return false;
     memcpy(ret_id, superblock.storage_id, STORE_ID_SIZE);
     return true;
@@ -25,11 +24,11 @@ bool admin_setup_data_storage(const char *dir, uint8_t *ret_id)
 
 int admin_setup_data_check_level(const char *dir)
 {
-    char text[STORE_DIRECTORY_TEXT_SIZE];
     struct store_superblock superblock;
     /* A new node has no number, and keeps the first level until it gets a map. */
     if (dir[0] == '\0' ||
-        store_directory_inspect(dir, &expectation, &superblock, text, sizeof(text)) != TORC_OK ||
+        store_directory_inspect(dir, &expectation, &superblock, admin_why, sizeof(admin_why)) !=
+            TORC_OK ||
         superblock.node == 0 || superblock.feature_level >= TORC_LEVEL_SERVED)
         return 0;
     return admin_refuse("nothing was stopped: %s has feature level %u, and this version serves "
@@ -46,13 +45,12 @@ bool admin_setup_data_is_empty(const char *dir)
 int admin_setup_data_look(const struct admin_setup_process *node,
                           const struct net_cluster_file *cluster, bool *ret_is_empty)
 {
-    char text[STORE_DIRECTORY_TEXT_SIZE];
     struct store_superblock superblock;
     *ret_is_empty = admin_setup_data_is_empty(node->dir);
     if (*ret_is_empty)
         return 0;
     enum torc_status status =
-        store_directory_inspect(node->dir, &expectation, &superblock, text, sizeof(text));
+        store_directory_inspect(node->dir, &expectation, &superblock, admin_why, sizeof(admin_why));
     if (status == TORC_OK && memcmp(superblock.cluster_id, cluster->cluster, STORE_ID_SIZE) != 0)
         return admin_refuse("%s has a node of another cluster, %s; give that cluster's invite, or "
                             "another directory with --data",
@@ -61,7 +59,7 @@ int admin_setup_data_look(const struct admin_setup_process *node,
         return admin_refuse("%s has other files than those of a node, and only an empty directory "
                             "is formatted; empty it, or give another one with --data",
                             node->dir);
-    return status == TORC_OK ? 0 : admin_refuse("%s", text);
+    return status == TORC_OK ? 0 : admin_refuse("%s", admin_why);
 }
 
 static int format(const struct admin_setup_machine *machine, const struct admin_setup_process *node,

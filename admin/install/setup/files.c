@@ -29,9 +29,8 @@ static struct admin_text note_of(const struct admin_setup_writer *writer,
 static int look(const struct admin_setup_writer *writer, struct admin_setup_file *file)
 {
     static struct net_small_file found;
-    char error[NET_KEY_ERROR_SIZE];
     found.size = 0;
-    enum torc_status status = net_small_file_read(file->path, error, &found);
+    enum torc_status status = net_small_file_read(file->path, admin_why, &found);
     struct base_bytes content = admin_file_bytes(&found);
     bool is_same = status == TORC_OK && base_bytes_equal(content, file->content);
     file->outcome = is_same ? ADMIN_SETUP_SAME : ADMIN_SETUP_WRITTEN;
@@ -39,7 +38,7 @@ static int look(const struct admin_setup_writer *writer, struct admin_setup_file
     file->is_edited = file->keeps_old =
         file->exists && !is_same &&
         (status != TORC_OK || access(note_of(writer, file, content).text, F_OK) != 0);
-    return status == TORC_IO ? admin_fail("%s", error) : 0;
+    return status == TORC_IO ? admin_fail("%s", admin_why) : 0;
 }
 
 int admin_setup_files_plan(const struct admin_setup_writer *writer, struct admin_setup_file *files,
@@ -89,16 +88,15 @@ static int stage_amended(const struct admin_setup_file *file, struct admin_batch
 int admin_setup_file_stage(const struct admin_setup_writer *writer,
                            const struct admin_setup_file *file, struct admin_batch *batch)
 {
-    char error[NET_KEY_ERROR_SIZE];
     if (file->outcome == ADMIN_SETUP_KEPT)
         return 0;
     if (file->outcome == ADMIN_SETUP_AMENDED)
         return stage_amended(file, batch);
     const struct admin_text note = note_of(writer, file, file->content);
     if (access(note.text, F_OK) != 0 &&
-        net_small_file_replace(note.text, base_bytes_text(""), ADMIN_BATCH_SECRET, NULL, error) !=
-            TORC_OK)
-        return admin_fail("%s; no file was replaced", error);
+        net_small_file_replace(note.text, base_bytes_text(""), ADMIN_BATCH_SECRET, NULL,
+                               admin_why) != TORC_OK)
+        return admin_fail("%s; no file was replaced", admin_why);
     if (file->outcome == ADMIN_SETUP_SAME)
         return file->owner != NULL ? repair_secret(file) : 0;
     const struct admin_batch_file fresh = {.path = file->path,

@@ -179,12 +179,11 @@ static int check(struct stop *stop)
 static int decide(struct stop *stop, const char *key_file)
 {
     static struct net_small_file settings;
-    char error[NET_KEY_ERROR_SIZE];
     /* Without its settings a node would pass for one outside the cluster, whose stop harms nobody. */
     for (size_t i = 0; i < stop->count; i++) {
-        if (net_small_file_read_text(stop->running[i]->settings, error, &settings) == TORC_OK)
+        if (net_small_file_read_text(stop->running[i]->settings, admin_why, &settings) == TORC_OK)
             continue;
-        return ask(stop, admin_text("This stop cannot be checked: %.400s.", error).text);
+        return ask(stop, admin_text("This stop cannot be checked: %.400s.", admin_why).text);
     }
     admin_name_wait_allow(wait_ms_of(stop->guard));
     enum reach reach = view_open(stop, key_file);

@@ -96,11 +96,10 @@ static int check_count(const struct install *install, enum admin_setup_kind kind
 static int check_port(const struct install *install, const struct admin_setup_process *process,
                       unsigned port, const char *option)
 {
-    char text[NET_TCP_TEXT_SIZE];
     struct net_tcp_listener listener;
     const struct admin_text address = admin_text("%s:%u", install->wishes->listen, port);
-    if (net_tcp_listen(address.text, 1 /* backlog */, text, &listener) != TORC_OK)
-        return admin_refuse("%s %s; give another %s or --listen", process->name, text, option);
+    if (net_tcp_listen(address.text, 1 /* backlog */, admin_why, &listener) != TORC_OK)
+        return admin_refuse("%s %s; give another %s or --listen", process->name, admin_why, option);
     close(listener.fd);
     return 0;
 }
@@ -207,10 +206,9 @@ static int plan_amendments(const struct install *install, struct step *step)
     const struct admin_setup_process *process = &step->process;
     struct admin_setup_process before;
     struct admin_setup_wishes given = install->given;
-    char error[NET_KEY_ERROR_SIZE];
-    if (net_small_file_read_text(process->settings, error, &found) != TORC_OK)
+    if (net_small_file_read_text(process->settings, admin_why, &found) != TORC_OK)
         return admin_refuse("%s; torc-setup cannot tell what it sets, so nothing was changed",
-                            error);
+                            admin_why);
     const struct admin_setup_wishes *earlier =
         knows_earlier(install, process) ? &install->earlier : install->wishes;
     struct base_builder earlier_text = base_builder_empty(base_allocator_system());
@@ -332,14 +330,14 @@ static int plan(struct install *install)
 static int try_draft(const struct install *install, const struct step *step)
 {
     const struct admin_setup_process *process = &step->process;
-    char text[ADMIN_SETUP_TRIAL_TEXT_SIZE], ignored[sizeof(text)];
+    struct admin_text text, ignored;
     if (!step->settings.exists || !changes(&step->settings) ||
         admin_setup_trial(install->machine, process, admin_batch_draft(process->settings).text,
-                          text) ||
-        !admin_setup_trial(install->machine, process, process->settings, ignored))
+                          &text) ||
+        !admin_setup_trial(install->machine, process, process->settings, &ignored))
         return 0;
     return admin_refuse("%s would not start with the new settings, so nothing was changed:\n%s",
-                        process->name, text);
+                        process->name, text.text);
 }
 
 static int stage_step(const struct install *install, const struct step *step,
@@ -417,7 +415,7 @@ static int start(struct install *install, const struct step *step)
     const struct admin_setup_file *key =
         &install->keys.files[process->kind == ADMIN_SETUP_NODE ? ADMIN_INVITE_CLUSTER_KEY
                                                                : ADMIN_INVITE_ROUTER_KEY];
-    char text[ADMIN_SETUP_TRIAL_TEXT_SIZE];
+    struct admin_text text;
     bool ran = admin_setup_runs(machine, process), is_dry = install->writer->dry_run;
     if (!is_dry && admin_setup_start(machine, process, true /* at_boot */) != 0)
         return 1;
@@ -432,9 +430,9 @@ static int start(struct install *install, const struct step *step)
                machine->systemd ? process->unit : process->log);
     /* A start has tried everything but the certificate. */
     bool is_tried = !ran && process->kind == ADMIN_SETUP_NODE;
-    if (!is_dry && !is_tried && !admin_setup_trial(machine, process, process->settings, text))
+    if (!is_dry && !is_tried && !admin_setup_trial(machine, process, process->settings, &text))
         return admin_fail("%s runs, but cannot serve with the files that it has now:\n%s",
-                          process->name, text);
+                          process->name, text.text);
     return 0;
 }
 

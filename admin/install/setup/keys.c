@@ -35,9 +35,9 @@ struct comparison { /* The secrets of an invite and those of the machine. */
 static void known_read(const struct admin_setup_machine *machine, struct admin_retired *ret_known)
 {
     static struct net_small_file note;
-    char error[NET_KEY_ERROR_SIZE];
     ret_known->count = 0;
-    if (net_small_file_read(admin_path(machine->notes, RETIRED_NOTE).text, error, &note) == TORC_OK)
+    if (net_small_file_read(admin_path(machine->notes, RETIRED_NOTE).text, admin_why, &note) ==
+        TORC_OK)
         admin_retired_read(admin_file_bytes(&note), ret_known);
 }
 
@@ -45,10 +45,9 @@ static void compare(const struct admin_setup_machine *machine, const struct admi
                     struct comparison *ret_comparison)
 {
     static struct admin_invite found;
-    char error[NET_KEY_ERROR_SIZE];
     for (size_t i = 0; i < ADMIN_INVITE_FILES; i++)
         (void)admin_file_try(admin_path(machine->etc, admin_invite_names[i]).text, &found.files[i]);
-    if (!net_cluster_file_parse(admin_invite_content(&found, ADMIN_INVITE_CLUSTER_FILE), error,
+    if (!net_cluster_file_parse(admin_invite_content(&found, ADMIN_INVITE_CLUSTER_FILE), admin_why,
                                 &found.cluster))
         found.cluster.key_count = 0;
     admin_secrets_of(&found, &ret_comparison->installed);
@@ -106,8 +105,7 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
 {
     static struct net_cluster_file found;
     static struct net_small_file note;
-    char error[NET_KEY_ERROR_SIZE];
-    if (net_cluster_file_read(admin_path(machine->etc, "cluster.yaml").text, error, &found) ==
+    if (net_cluster_file_read(admin_path(machine->etc, "cluster.yaml").text, admin_why, &found) ==
             TORC_OK &&
         memcmp(found.cluster, invite->cluster.cluster, NET_CLUSTER_ID_SIZE) != 0)
         return admin_refuse("%s belongs to another cluster, %s, and the invite is for %s. Check "
@@ -129,7 +127,7 @@ int admin_setup_keys_check_invite(const struct admin_setup_machine *machine,
                         !admin_retired_hits(&both.known, kind, &both.invited, &both.installed);
     }
     if (writer->force || is_successor ||
-        net_small_file_read(admin_path(machine->notes, "invite-made").text, error, &note) !=
+        net_small_file_read(admin_path(machine->notes, "invite-made").text, admin_why, &note) !=
             TORC_OK)
         return 0;
     uint64_t last_ms = strtoull(admin_text_of(admin_file_bytes(&note)).text, NULL, 10);
@@ -153,9 +151,8 @@ static bool lists_all(const struct net_cluster_file *file, const struct net_clus
 
 static bool installed_key(const struct plan *plan, struct net_key *ret_key)
 {
-    char error[NET_KEY_ERROR_SIZE];
     struct net_key_pair pair;
-    if (net_key_file_read(plan->files[ADMIN_INVITE_CLUSTER_KEY].path, error, &pair) != TORC_OK)
+    if (net_key_file_read(plan->files[ADMIN_INVITE_CLUSTER_KEY].path, admin_why, &pair) != TORC_OK)
         return false;
     *ret_key = pair.public_half;
     explicit_bzero(&pair, sizeof(pair));
@@ -166,13 +163,12 @@ static bool installed_key(const struct plan *plan, struct net_key *ret_key)
 static int check_kept_text(const struct admin_setup_file *file)
 {
     static struct net_small_file found;
-    char error[NET_KEY_ERROR_SIZE];
     if (file->outcome != ADMIN_SETUP_KEPT ||
-        net_small_file_read(file->path, error, &found) != TORC_OK)
+        net_small_file_read(file->path, admin_why, &found) != TORC_OK)
         return 0; /* The router takes certificates that are too large for this check. */
-    enum torc_status status = net_small_file_read_text(file->path, error, &found);
+    enum torc_status status = net_small_file_read_text(file->path, admin_why, &found);
     explicit_bzero(&found, sizeof(found));
-    return status == TORC_OK ? 0 : admin_refuse("%s; nothing was changed", error);
+    return status == TORC_OK ? 0 : admin_refuse("%s; nothing was changed", admin_why);
 }
 
 /* A rotation that skips this machine unnoticed cuts its processes off at a later step. */
@@ -231,10 +227,9 @@ static int check_running_nodes(const struct plan *plan, const struct net_cluster
 static int check_cluster_keys(const struct plan *plan)
 {
     static struct net_cluster_file found;
-    char error[NET_KEY_ERROR_SIZE];
     const char *path = plan->files[ADMIN_INVITE_CLUSTER_FILE].path;
     const struct net_cluster_file *installed =
-        net_cluster_file_read(path, error, &found) == TORC_OK ? &found : NULL;
+        net_cluster_file_read(path, admin_why, &found) == TORC_OK ? &found : NULL;
     return check_kept_keys(plan, installed) != 0 ? 2 : check_running_nodes(plan, installed);
 }
 
@@ -242,17 +237,15 @@ static int check_cluster_keys(const struct plan *plan)
 
 static struct tls_context *load_installed(const struct plan *plan)
 {
-    char text[TLS_TEXT_SIZE];
     return admin_review_load_files(plan->files[ADMIN_INVITE_TLS_CERT].path,
-                                   plan->files[ADMIN_INVITE_TLS_KEY].path, text);
+                                   plan->files[ADMIN_INVITE_TLS_KEY].path, admin_why);
 }
 
 /* NULL: `fresh` has all names of the installed certificate. */
 static const char *first_lost_name(const struct plan *plan, const struct tls_context *fresh)
 {
     static struct tls_facts installed;
-    char text[TLS_TEXT_SIZE];
-    if (!tls_facts_read(plan->files[ADMIN_INVITE_TLS_CERT].path, text, &installed))
+    if (!tls_facts_read(plan->files[ADMIN_INVITE_TLS_CERT].path, admin_why, &installed))
         return NULL;
     for (size_t i = 0; i < installed.name_count; i++) {
         if (!tls_inspect_has_name(fresh, installed.names[i]))
@@ -267,9 +260,8 @@ static const char *first_lost_name(const struct plan *plan, const struct tls_con
 static bool keep_newer_certificate(const struct plan *plan, const struct comparison *both,
                                    const struct tls_context *fresh)
 {
-    char text[TLS_TEXT_SIZE];
     struct tls_context *old = plan->writer->force ? NULL : load_installed(plan);
-    bool goes_back = old != NULL && admin_review_is_usable(old, text) &&
+    bool goes_back = old != NULL && admin_review_is_usable(old, admin_why) &&
                      tls_inspect_same_issuer(old, fresh) && !tls_inspect_is_newer(fresh, old);
     bool is_retired = old != NULL && revives(both, ADMIN_SECRET_TLS_KEY);
     tls_context_free(old);
@@ -291,19 +283,20 @@ static int compare_certificates(const struct plan *plan, const struct comparison
     struct admin_setup_file *cert = &plan->files[ADMIN_INVITE_TLS_CERT];
     struct admin_setup_file *key = &plan->files[ADMIN_INVITE_TLS_KEY];
     const struct admin_review_hosts own = {&plan->wishes->host, plan->wishes->host != NULL};
-    char harm[ADMIN_REVIEW_TEXT_SIZE] = "";
+    struct admin_text harm = {""};
     struct tls_context *old = load_installed(plan);
     if (old == NULL)
         return 0;
     /* The profile has asked for a yes when it replaced the CA. */
-    admin_review_lockouts(old, fresh, own, replaces(both, ADMIN_SECRET_CA), harm);
+    admin_review_lockouts(old, fresh, own, replaces(both, ADMIN_SECRET_CA), &harm);
     /* This may be the last copy of the pair that clients accept. */
-    if (harm[0] != '\0' || !tls_inspect_same_issuer(old, fresh))
+    if (harm.text[0] != '\0' || !tls_inspect_same_issuer(old, fresh))
         cert->keeps_old = key->keeps_old = true;
     tls_context_free(old);
     admin_agree_name_cluster(plan->machine->etc, plan->invite->cluster.cluster);
-    return admin_review_agree(ADMIN_INTERRUPTS_CLIENTS, "Install the new certificate?", harm) ? 0
-                                                                                              : 1;
+    return admin_review_agree(ADMIN_INTERRUPTS_CLIENTS, "Install the new certificate?", harm.text)
+               ? 0
+               : 1;
 }
 
 static int check_certificate(const struct plan *plan, uint64_t *ret_expiry_ms)

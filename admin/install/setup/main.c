@@ -48,7 +48,6 @@ static int lock(void)
 /* `path` may be NULL. */
 static int invite_read(const char *path, struct admin_invite *invite)
 {
-    char error[NET_KEY_ERROR_SIZE];
     bool is_input = path == NULL || strcmp(path, "-") == 0;
     FILE *in = is_input ? stdin : fopen(path, "re");
     if (in == NULL)
@@ -56,13 +55,13 @@ static int invite_read(const char *path, struct admin_invite *invite)
                             strerror(errno));
     if (isatty(fileno(in)))
         fprintf(stderr, "Paste the invite, or press Ctrl-C and see `torc-setup --help`.\n");
-    bool is_invite = admin_invite_read(in, error, invite);
+    bool is_invite = admin_invite_read(in, admin_why, invite);
     if (!is_input)
         fclose(in);
     if (!is_invite)
         return admin_refuse("%s is no invite: %s. Give the whole file `invite` of the directory "
                             "that `torc-admin cluster new` made, as in `torc-setup <prod/invite`",
-                            is_input ? "the standard input" : path, error);
+                            is_input ? "the standard input" : path, admin_why);
     return 0;
 }
 
@@ -198,14 +197,15 @@ static int status_print(bool json)
 
 static int try_all(void)
 {
-    char text[ADMIN_SETUP_TRIAL_TEXT_SIZE];
+    struct admin_text text;
     int code = 0;
     for (size_t i = 0; i < process_count; i++) {
         if (processes[i].kind == ADMIN_SETUP_NODE &&
             admin_setup_data_check_level(admin_setup_setting(&processes[i], "dir").text) != 0)
             return 2;
-        if (!admin_setup_trial(&machine, &processes[i], processes[i].settings, text))
-            code = admin_refuse("%s would not serve after a restart:\n%s", processes[i].name, text);
+        if (!admin_setup_trial(&machine, &processes[i], processes[i].settings, &text))
+            code = admin_refuse("%s would not serve after a restart:\n%s", processes[i].name,
+                                text.text);
     }
     return code == 0 ? 0
                      : admin_refuse("nothing was stopped; fix that, and run this command again");

@@ -9,13 +9,12 @@
 #ifndef TORC_ADMIN_INSTALL_SETUP_TRIAL_H
 #define TORC_ADMIN_INSTALL_SETUP_TRIAL_H
 
+#include "admin/cli/text.h"
 #include "admin/install/setup/machine.h"
-
-enum { ADMIN_SETUP_TRIAL_TEXT_SIZE = 3072 };
 
 /* `settings` is the path of the process's file, or of a draft. False: `text` says what is wrong. */
 bool admin_setup_trial(const struct admin_setup_machine *machine,
                        const struct admin_setup_process *process, const char *settings,
-                       char text[ADMIN_SETUP_TRIAL_TEXT_SIZE]);
+                       struct admin_text *text);
 
 #endif /* TORC_ADMIN_INSTALL_SETUP_TRIAL_H */

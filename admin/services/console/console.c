@@ -94,7 +94,6 @@ static struct http_response answer(void *context, const struct http_request *req
 static int serve(struct console *console, uint64_t port)
 {
     static const struct admin_service service = {.name = "console"};
-    char text[NET_TCP_TEXT_SIZE];
     struct admin_text address = {"127.0.0.1:*"};
     if (port != 0)
         address = admin_text("127.0.0.1:%u", (unsigned)port);
@@ -105,8 +104,8 @@ static int serve(struct console *console, uint64_t port)
                                               .context = console};
     struct http_server *server;
     pthread_t thread;
-    if (http_server_open(uv_default_loop(), &config, text, &server) != TORC_OK)
-        return admin_fail("%s; without --port, the system chooses a free one", text);
+    if (http_server_open(uv_default_loop(), &config, admin_why, &server) != TORC_OK)
+        return admin_fail("%s; without --port, the system chooses a free one", admin_why);
     admin_site_init(&console->site);
     look(console);
     int code = admin_service_begin(&service);

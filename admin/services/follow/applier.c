@@ -65,14 +65,14 @@ static void command_name(struct admin_applier *applier, const struct admin_sourc
                          uint32_t database, struct base_bytes known_key)
 {
     const struct base_bytes second = command->count > 1 ? command->words[1] : base_bytes_text("");
-    ADMIN_STORE(applier->last, "%.*s \"%.*s%s\" in database %" PRIu32, WORD_SHOWN_MAX,
-                admin_source_show(command->words[0]).text, WORD_SHOWN_MAX,
-                admin_source_show(second).text, second.size > WORD_SHOWN_MAX ? "..." : "",
-                database);
+    applier->last = admin_text("%.*s \"%.*s%s\" in database %" PRIu32, WORD_SHOWN_MAX,
+                               admin_source_show(command->words[0]).text, WORD_SHOWN_MAX,
+                               admin_source_show(second).text,
+                               second.size > WORD_SHOWN_MAX ? "..." : "", database);
     if (known_key.data != NULL && !base_bytes_equal(known_key, second))
-        ADMIN_APPEND(applier->last, ", with the key \"%.*s%s\",", WORD_SHOWN_MAX,
-                     admin_source_show(known_key).text,
-                     known_key.size > WORD_SHOWN_MAX ? "..." : "");
+        admin_text_add(&applier->last, ", with the key \"%.*s%s\",", WORD_SHOWN_MAX,
+                       admin_source_show(known_key).text,
+                       known_key.size > WORD_SHOWN_MAX ? "..." : "");
     applier->key_size = known_key.size;
     applier->value_size = value_size_of(command);
 }
@@ -94,12 +94,13 @@ static enum admin_follow_outcome stop_at_scope(struct admin_applier *applier,
                                                enum admin_scope_verdict verdict)
 {
     struct admin_follow_site *site = applier->config.site;
-    ADMIN_STORE(site->trouble, "the source's command %s %s", applier->last,
-                verdict == ADMIN_SCOPE_FOREIGN
-                    ? "shows that a slot has migrated. " ADMIN_FOLLOW_MIGRATION_ADVICE
-                    : "mixes excluded keys with others. Exclude its other keys too, and run this "
-                      "command again. Or stop the source's clients from sending such commands, and "
-                      "add --restart, which takes a new snapshot");
+    site->trouble = admin_text(
+        "the source's command %s %s", applier->last.text,
+        verdict == ADMIN_SCOPE_FOREIGN
+            ? "shows that a slot has migrated. " ADMIN_FOLLOW_MIGRATION_ADVICE
+            : "mixes excluded keys with others. Exclude its other keys too, and run this "
+              "command again. Or stop the source's clients from sending such commands, and "
+              "add --restart, which takes a new snapshot");
     return ADMIN_FOLLOW_STOPPED;
 }
 
@@ -113,14 +114,13 @@ static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
     if (limit == LIBTORC_TRANSACTION_LIMIT)
         shown = admin_text("it works on more than 256 MiB of data");
     bool can_raise = can_raise_limit(applier, limit);
-    ADMIN_STORE(site->trouble,
-                "the source's command %s cannot be applied: %s. %s%s%s the source's clients from "
-                "sending such commands, and add --restart, which takes a new snapshot",
-                applier->last, shown.text,
-                can_raise ? "Raise the limit with `torc-admin limits`, and run this command again. "
-                          : "",
-                has_keys ? "To continue without the key, add --exclude PATTERN. " : "",
-                can_raise || has_keys ? "Or stop" : "Stop");
+    site->trouble = admin_text(
+        "the source's command %s cannot be applied: %s. %s%s%s the source's clients from "
+        "sending such commands, and add --restart, which takes a new snapshot",
+        applier->last.text, shown.text,
+        can_raise ? "Raise the limit with `torc-admin limits`, and run this command again. " : "",
+        has_keys ? "To continue without the key, add --exclude PATTERN. " : "",
+        can_raise || has_keys ? "Or stop" : "Stop");
     return ADMIN_FOLLOW_STOPPED;
 }
 
@@ -142,15 +142,15 @@ static enum admin_follow_outcome swap_run(struct admin_follow_site *site,
     if (outcome != ADMIN_FOLLOW_DONE)
         return outcome;
     if (stream->spool_id != next->streams[0].spool_id || stream->offset != offset) {
-        ADMIN_STORE(site->trouble, "another command has changed the cluster");
+        site->trouble = admin_text("another command has changed the cluster");
         return ADMIN_FOLLOW_AGAIN;
     }
     if (site->swaps == swaps)
         return admin_follow_site_run(site, 0 /* database */, words, 3, NULL);
     if (site->swaps == swaps + 1)
         return ADMIN_FOLLOW_DONE;
-    ADMIN_STORE(site->trouble, "the cluster has had %" PRIu64 " SWAPDBs instead of %" PRIu64,
-                site->swaps, swaps);
+    site->trouble = admin_text("the cluster has had %" PRIu64 " SWAPDBs instead of %" PRIu64,
+                               site->swaps, swaps);
     return ADMIN_FOLLOW_REFUSED;
 }
 
@@ -276,7 +276,7 @@ static bool spool_fails(const struct admin_applier *applier, enum torc_status st
 static bool gather(struct admin_applier *applier, struct admin_follow_position *next,
                    struct gathered *gathered)
 {
-    char *error = applier->config.site->trouble;
+    struct admin_text *error = &applier->config.site->trouble;
     const struct admin_follow_stream *stream = &next->streams[applier->config.primary];
     const uint64_t first = stream->offset;
     struct admin_source_command command;
@@ -317,7 +317,7 @@ static enum admin_follow_outcome failure_judge(struct admin_applier *applier,
     applier->refused_at = offset;
     if (applier->refusals < REFUSALS_MAX || gathered->count == 0)
         return ADMIN_FOLLOW_AGAIN;
-    return stop_at_command(applier, base_bytes_text(applier->config.site->trouble),
+    return stop_at_command(applier, base_bytes_text(applier->config.site->trouble.text),
                            applier->config.site->limit, gathered->has_keys);
 }
 

@@ -30,8 +30,7 @@ struct admin_applier {
     unsigned refusals;    /* so many times. */
     uint64_t write_count; /* Commands that this process has applied. */
     uint64_t key_size, value_size; /* The first command of the batch needs such limits. */
-    char
-        last[ADMIN_SOURCE_ERROR_SIZE / 2]; /* Names the first command of the batch, for messages. */
+    struct admin_text last;        /* Names the first command of the batch, for messages. */
 };
 
 void admin_applier_init(struct admin_applier *applier, struct admin_applier_config config);

@@ -147,7 +147,7 @@ static int snapshots_fetch(void *context, struct admin_import_wish *import)
     if (!import->only_checks && !command->wish.import.is_trial &&
         !admin_quiet_begin(&command->quiet, &command->wish.source))
         return admin_fail("%s. Nothing was imported; --trial accepts a copy that may lack writes",
-                          command->quiet.error);
+                          command->quiet.error.text);
     int code = admin_source_fetch(&command->wish.source, import->space.dir, command->snapshots,
                                   &import->file_count);
     for (size_t i = 0; i < import->file_count; i++) {
@@ -166,7 +166,7 @@ static const char *snapshots_doubt(void *context, enum admin_import_stage stage)
         (stage == ADMIN_IMPORT_AFTER_KEYS ? admin_quiet_confirm(quiet) : admin_quiet_holds(quiet)))
         return NULL;
     /* Once the cluster is open, the operator may shut the source down. */
-    return stage != ADMIN_IMPORT_OPENED || quiet->is_written ? quiet->error : NULL;
+    return stage != ADMIN_IMPORT_OPENED || quiet->is_written ? quiet->error.text : NULL;
 }
 
 static int address_import(struct command *command)

@@ -157,7 +157,7 @@ static int counts_compare(struct finish *finish)
     } while (admin_wait_next(&wait));
     fputs("The shards' counts of keys do not fit, so all keys are counted.\n", stderr);
     if (!admin_follow_site_count_keys(site, &finish->keys))
-        return admin_fail("%s. " CLOSED, site->trouble);
+        return admin_fail("%s. " CLOSED, site->trouble.text);
     if ((code = count_judge(finish, &fits, &source_keys)) != 0 || fits)
         return code;
     struct admin_text text =
@@ -176,9 +176,9 @@ static int keys_compare(struct finish *finish, const struct finish_primary *prim
     struct admin_source_link *link;
     /* The sample selects databases, so it has a link of its own. */
     enum torc_status status =
-        admin_source_link_open(&primary->source, -1 /* cancel_fd */, site->trouble, &link);
+        admin_source_link_open(&primary->source, -1 /* cancel_fd */, &site->trouble, &link);
     if (status != TORC_OK)
-        return admin_fail("%s. " CLOSED, site->trouble);
+        return admin_fail("%s. " CLOSED, site->trouble.text);
     /* A dry run has not replaced the suspects that differ. */
     const struct admin_sample_size size = {
         finish->wish->sample_keys, admin_is_interrupted,
@@ -187,7 +187,7 @@ static int keys_compare(struct finish *finish, const struct finish_primary *prim
     status = admin_sample_compare(site, link, &primary->first.keyspace, size, &sampled);
     admin_source_link_close(link);
     if (status == TORC_CONDITION)
-        return difference_report(finish, site->trouble);
+        return difference_report(finish, site->trouble.text);
     if (status == TORC_DENIED && size.keys != 0)
         return admin_fail("--sample needs a user of the source who may read all keys: ACL SETUSER "
                           "<user> ~* +@read +select. " CLOSED);
@@ -201,7 +201,7 @@ static int keys_compare(struct finish *finish, const struct finish_primary *prim
     if (status != TORC_IO)
         return 0;
     return admin_finish_is_open(finish) ? admin_fail(OPENED)
-                                        : admin_fail("%s. " CLOSED, site->trouble);
+                                        : admin_fail("%s. " CLOSED, site->trouble.text);
 }
 
 int admin_finish_compare(struct finish *finish)

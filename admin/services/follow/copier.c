@@ -52,10 +52,10 @@ static enum admin_follow_outcome copy_discard(struct copier_primary *primary, co
         return ADMIN_FOLLOW_DONE;
     admin_progress_break(&copier->progress);
     if (copier->follower->wish->is_alone && copier->has_passed) {
-        ADMIN_STORE(copier->site->trouble,
-                    "the copy of %s may be stale: %s. Stop its writers and run this command again, "
-                    "or use --follow",
-                    server_of(primary)->name, reason);
+        copier->site->trouble = admin_text(
+            "the copy of %s may be stale: %s. Stop its writers and run this command again, "
+            "or use --follow",
+            server_of(primary)->name, reason);
         return ADMIN_FOLLOW_STOPPED;
     }
     admin_service_log(BASE_LOG_WARN, "import_trouble", "all keys of %s must be copied again: %s",
@@ -94,13 +94,13 @@ static enum admin_follow_outcome server_find(struct copier_primary *primary)
 {
     struct copier *copier = primary->copier;
     struct admin_primaries *source = &copier->follower->source;
-    char *trouble = copier->site->trouble;
+    struct admin_text *trouble = &copier->site->trouble;
     if (!source->layout.is_cluster)
         return ADMIN_FOLLOW_DONE;
     if (admin_primaries_find(source->source, &copier->next, trouble, &source->seen) != TORC_OK)
         return ADMIN_FOLLOW_AGAIN;
     if (!admin_primaries_keep_slots(&source->seen, source->layout.checksum, trouble)) {
-        admin_append(trouble, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        admin_text_add(trouble, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
         return ADMIN_FOLLOW_STOPPED;
     }
     source->layout.primaries[primary->index] = source->seen.primaries[primary->index];
@@ -110,7 +110,7 @@ static enum admin_follow_outcome server_find(struct copier_primary *primary)
 /* A refusal leaves the audit without notifications, so that every write makes the copy stale. */
 static enum admin_follow_outcome subscribe(struct copier_primary *primary)
 {
-    char *trouble = primary->copier->site->trouble;
+    struct admin_text *trouble = &primary->copier->site->trouble;
     if (admin_source_link_open(server_of(primary), -1 /* cancel_fd */, trouble,
                                &primary->subscription) != TORC_OK)
         return ADMIN_FOLLOW_AGAIN;
@@ -119,15 +119,15 @@ static enum admin_follow_outcome subscribe(struct copier_primary *primary)
         status = admin_notifications_catch_up(primary->subscription, admin_copier_hear, primary);
     if (status == TORC_OK)
         return ADMIN_FOLLOW_DONE;
-    admin_store(trouble, ADMIN_SOURCE_ERROR_SIZE, "%s",
-                admin_source_link_error(primary->subscription));
+    *trouble = admin_text("%s", admin_source_link_error(primary->subscription));
     admin_source_link_close(primary->subscription);
     primary->subscription = NULL;
     if (!admin_source_is_answered(status))
         return ADMIN_FOLLOW_AGAIN;
     if (!primary->copier->follower->wish->is_alone)
         admin_service_log(BASE_LOG_WARN, "import_trouble",
-                          "%s. Without notifications, the pause lasts for a whole import", trouble);
+                          "%s. Without notifications, the pause lasts for a whole import",
+                          trouble->text);
     return ADMIN_FOLLOW_DONE;
 }
 
@@ -141,7 +141,7 @@ static enum admin_follow_outcome primary_connect(struct copier_primary *primary)
     if (outcome != ADMIN_FOLLOW_DONE)
         return outcome;
     enum torc_status status = admin_source_link_open(server_of(primary), -1 /* cancel_fd */,
-                                                     copier->site->trouble, &primary->link);
+                                                     &copier->site->trouble, &primary->link);
     if (status != TORC_OK)
         return status == TORC_DENIED ? ADMIN_FOLLOW_STOPPED : ADMIN_FOLLOW_AGAIN;
     primary->audit = (struct admin_audit){.wanted = primary->audit.wanted & ~primary->audit.proven};
@@ -171,9 +171,8 @@ static enum admin_follow_outcome look(struct copier_primary *primary)
         (primary->has_lost_subscription ||
          admin_notifications_catch_up(primary->subscription, admin_copier_hear, primary) !=
              TORC_OK)) {
-        admin_store(primary->copier->site->trouble, ADMIN_SOURCE_ERROR_SIZE,
-                    "the subscription is broken: %s",
-                    admin_source_link_error(primary->subscription));
+        primary->copier->site->trouble = admin_text("the subscription is broken: %s",
+                                                    admin_source_link_error(primary->subscription));
         return ADMIN_FOLLOW_AGAIN;
     }
     struct admin_audit_verdict verdict = admin_audit_judge(&primary->audit, &seen);
@@ -202,14 +201,14 @@ static bool pass_is_due(struct copier_primary *primary)
         primary->copier->follower->wish->is_alone ||
         admin_now_ms() - primary->changed_ms >= QUIET_MS)
         return true;
-    ADMIN_STORE(primary->trouble,
-                "%s %s%s, so its keys are copied only once its writers have stopped. For a short "
-                "pause, set its notify-keyspace-events to EA, and allow PSUBSCRIBE and allchannels",
-                server_of(primary)->name,
-                !primary->audit.look.has_calls ? "hides INFO commandstats"
-                : letters[0] == '\0'           ? "sends no keyspace notifications"
-                                     : "has sent no keyspace notification of the classes ",
-                letters);
+    primary->trouble = admin_text(
+        "%s %s%s, so its keys are copied only once its writers have stopped. For a short "
+        "pause, set its notify-keyspace-events to EA, and allow PSUBSCRIBE and allchannels",
+        server_of(primary)->name,
+        !primary->audit.look.has_calls ? "hides INFO commandstats"
+        : letters[0] == '\0'           ? "sends no keyspace notifications"
+                                       : "has sent no keyspace notification of the classes ",
+        letters);
     return false;
 }
 
@@ -295,7 +294,7 @@ static enum admin_follow_outcome turn_run(struct copier_primary *primary)
         primary->link == NULL ? primary_connect(primary) : ADMIN_FOLLOW_DONE;
     if (outcome != ADMIN_FOLLOW_DONE || (outcome = look(primary)) != ADMIN_FOLLOW_DONE)
         return outcome;
-    primary->trouble[0] = '\0';
+    primary->trouble.text[0] = '\0';
     if (state_of(primary) != ADMIN_COPY_IS_STALE) {
         if ((outcome = keys_copy(primary, &is_whole)) != ADMIN_FOLLOW_DONE)
             return outcome;
@@ -324,10 +323,10 @@ static enum admin_follow_outcome turn_take(struct copier_primary *primary)
     if (outcome != ADMIN_FOLLOW_AGAIN)
         return outcome;
     if (copier->follower->wish->is_alone) {
-        admin_append(copier->site->trouble, ADMIN_SOURCE_ERROR_SIZE, ". Run this command again");
+        admin_text_add(&copier->site->trouble, ". Run this command again");
         return ADMIN_FOLLOW_STOPPED;
     }
-    memcpy(primary->trouble, copier->site->trouble, sizeof(primary->trouble));
+    primary->trouble = copier->site->trouble;
     disconnect(primary);
     base_builder_clear(&copier->batch);
     if (state_of(primary) != ADMIN_COPY_IS_STALE)
@@ -391,7 +390,7 @@ static enum admin_follow_outcome position_take(struct copier *copier)
     if (!admin_follow_position_is_copied(&site->position) ||
         site->position.layout_checksum != follower->source.layout.checksum ||
         !admin_exclusions_cover(&follower->wish->import.exclusions, &site->position.exclusions)) {
-        ADMIN_STORE(site->trouble, "another command has restarted the import");
+        site->trouble = admin_text("another command has restarted the import");
         return ADMIN_FOLLOW_STOPPED;
     }
     struct admin_follow_position *next = &copier->next;
@@ -428,7 +427,7 @@ static int trial_end(struct admin_follow_site *site)
     admin_view_refresh(site->view);
     if (!admin_follow_site_count_keys(site, &keys) ||
         (admin_follow_is_marked(site->view) && !admin_follow_site_open_cluster(site)))
-        return admin_fail("%s. Run this command again", site->trouble);
+        return admin_fail("%s. Run this command again", site->trouble.text);
     fprintf(admin_out(), "Imported. The cluster has %s keys, which were not compared.\n",
             admin_count(keys).text);
     if (admin_is_json)
@@ -454,10 +453,10 @@ static enum admin_follow_outcome alone_run(struct copier *copier)
         }
         i++;
     }
-    ADMIN_STORE(copier->site->trouble, "%s",
-                admin_is_interrupted() ? "interrupted"
-                                       : "the source is still being written. Stop its writers and "
-                                         "run this command again, or use --follow");
+    copier->site->trouble = admin_text(
+        "%s", admin_is_interrupted() ? "interrupted"
+                                     : "the source is still being written. Stop its writers and "
+                                       "run this command again, or use --follow");
     return ADMIN_FOLLOW_STOPPED;
 }
 

@@ -24,10 +24,10 @@ enum admin_follow_outcome admin_copier_site_retake(struct copier *copier, struct
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
     while (outcome == ADMIN_FOLLOW_AGAIN) {
         if (copier->follower->wish->is_alone && retry->tries >= LONE_TRIES_MAX) {
-            ADMIN_APPEND(site->trouble, ". Run this command again");
+            admin_text_add(&site->trouble, ". Run this command again");
             return ADMIN_FOLLOW_STOPPED;
         }
-        admin_copier_tell(copier, retry->tries > 1 ? site->trouble : NULL);
+        admin_copier_tell(copier, retry->tries > 1 ? site->trouble.text : NULL);
         admin_copier_listen(copier);
         admin_wait_next(retry);
         outcome = admin_follow_site_take(site);
@@ -50,10 +50,10 @@ static enum admin_follow_outcome position_judge(struct admin_follow_site *site, 
         return ADMIN_FOLLOW_OPEN;
     if (position_is(&site->position, run_id, commits) && !admin_follow_site_has_recovered(site))
         return ADMIN_FOLLOW_DONE;
-    ADMIN_STORE(site->trouble, "%s",
-                admin_follow_site_has_recovered(site)
-                    ? "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE
-                    : "another command has taken the import over");
+    site->trouble = admin_text(
+        "%s", admin_follow_site_has_recovered(site)
+                  ? "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE
+                  : "another command has taken the import over");
     return ADMIN_FOLLOW_STOPPED;
 }
 
@@ -89,22 +89,21 @@ static enum admin_follow_outcome refusal_report(struct copier *copier,
 {
     struct admin_follow_site *site = copier->site;
     struct admin_source_reply name = {.number = 0}, key = name;
-    struct admin_text reason = admin_source_show(base_bytes_text(site->trouble));
+    struct admin_text reason = admin_source_show(base_bytes_text(site->trouble.text));
     if (admin_source_reply_next(&command, &name) && admin_source_reply_next(&command, &key) &&
         base_slice_is(name.text, "XGROUP"))
         (void)admin_source_reply_next(&command, &key);
     if (base_slice_is(name.text, "FUNCTION"))
-        ADMIN_STORE(
-            site->trouble,
+        site->trouble = admin_text(
             "a library of the source's functions cannot be copied: %s. Change it there, and "
             "run this command again",
             reason.text);
     else
-        ADMIN_STORE(site->trouble,
-                    "the key \"%s\" in database %u cannot be copied: %s. If a limit is the reason, "
-                    "raise it with `torc-admin limits`. Or add --exclude PATTERN, and run this "
-                    "command again",
-                    admin_source_show(key.text).text, copier->database, reason.text);
+        site->trouble = admin_text(
+            "the key \"%s\" in database %u cannot be copied: %s. If a limit is the reason, "
+            "raise it with `torc-admin limits`. Or add --exclude PATTERN, and run this "
+            "command again",
+            admin_source_show(key.text).text, copier->database, reason.text);
     return ADMIN_FOLLOW_STOPPED;
 }
 

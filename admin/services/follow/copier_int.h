@@ -26,7 +26,7 @@ struct copier_primary {
     struct admin_audit audit;
     struct admin_key_set changed, streams;
     uint64_t retry_ms; /* After a failure, the primary rests until then. */
-    char trouble[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text trouble;
 
     /* The last look. */
     struct admin_keyspace keyspace;

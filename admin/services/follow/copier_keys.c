@@ -32,7 +32,7 @@ enum admin_follow_outcome admin_copier_link_fail(struct copier_primary *primary,
                                                  enum torc_status status)
 {
     struct admin_follow_site *site = primary->copier->site;
-    ADMIN_STORE(site->trouble, "%s", admin_source_link_error(primary->link));
+    site->trouble = admin_text("%s", admin_source_link_error(primary->link));
     return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_TOO_LARGE
                ? ADMIN_FOLLOW_STOPPED
                : ADMIN_FOLLOW_AGAIN;
@@ -41,8 +41,8 @@ enum admin_follow_outcome admin_copier_link_fail(struct copier_primary *primary,
 static enum admin_follow_outcome key_refuse(struct copier *copier, struct admin_set_key key,
                                             const char *reason)
 {
-    ADMIN_STORE(copier->site->trouble, "the key \"%s\" in database %" PRIu32 " %s",
-                admin_source_show(key.name).text, key.database, reason);
+    copier->site->trouble = admin_text("the key \"%s\" in database %" PRIu32 " %s",
+                                       admin_source_show(key.name).text, key.database, reason);
     return ADMIN_FOLLOW_STOPPED;
 }
 

@@ -17,8 +17,8 @@ void admin_copier_tell(struct copier *copier, const char *trouble)
     for (size_t i = 0; i < copier->next.count; i++) {
         const struct copier_primary *primary = &copier->primaries[i];
         progress.reached_unix_ms = base_earlier(progress.reached_unix_ms, primary->reached_unix_ms);
-        if (progress.trouble == NULL && primary->trouble[0] != '\0')
-            progress.trouble = primary->trouble;
+        if (progress.trouble == NULL && primary->trouble.text[0] != '\0')
+            progress.trouble = primary->trouble.text;
     }
     if (copier->next.count == 0)
         return;

@@ -32,9 +32,9 @@ enum {
 /* Fails if another server than the source may take writes. */
 static int servers_check(struct finish *finish)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
-    if (!admin_finish_servers_are_steady(finish, error))
-        return admin_fail("%s. " CLOSED, error);
+    struct admin_text error;
+    if (!admin_finish_servers_are_steady(finish, &error))
+        return admin_fail("%s. " CLOSED, error.text);
     const struct admin_tool_report *report = admin_finish_follower_report(finish->site.view);
     if (report == NULL || !report->is_superseded)
         return 0;
@@ -274,14 +274,14 @@ static int cluster_open(struct finish *finish)
             return code;
     }
     return admin_follow_is_marked(site->view)
-               ? admin_fail("%s. Run this command again", site->trouble)
+               ? admin_fail("%s. Run this command again", site->trouble.text)
                : 0;
 }
 
 /* Returns ADMIN_EXIT_WRITTEN_AFTERWARDS if the open cluster may lack a write. */
 static int last_check(struct finish *finish)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     for (size_t i = 0; i < finish->count; i++) {
         struct finish_primary *primary = &finish->primaries[i];
         if (admin_finish_look(finish, primary, &primary->last) == 0 &&
@@ -293,9 +293,9 @@ static int last_check(struct finish *finish)
             return ADMIN_EXIT_WRITTEN_AFTERWARDS;
         }
     }
-    if (admin_finish_servers_are_steady(finish, error))
+    if (admin_finish_servers_are_steady(finish, &error))
         return 0;
-    admin_fail("the cluster is open, but may lack writes from now on: %s", error);
+    admin_fail("the cluster is open, but may lack writes from now on: %s", error.text);
     return ADMIN_EXIT_WRITTEN_AFTERWARDS;
 }
 
@@ -400,7 +400,7 @@ static int run(struct finish *finish)
         return admin_loading_refuse(map->settings.loading, "changed");
     int code = admin_finish_position_read(finish, &has_answered);
     if (code == 0 && !has_answered)
-        code = admin_fail("%s; `torc-admin status` may say more", finish->site.trouble);
+        code = admin_fail("%s; `torc-admin status` may say more", finish->site.trouble.text);
     if (code == 0)
         code = admin_finish_source_open(finish);
     if (code == 0)

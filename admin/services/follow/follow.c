@@ -25,13 +25,14 @@ static bool has_keys(const struct admin_follow_position *position)
 
 int admin_follow_way_choose(struct admin_follow_wish *wish)
 {
-    char text[ADMIN_SOURCE_ERROR_SIZE];
-    enum torc_status status = wish->scans ? TORC_OK : admin_source_psync_check(&wish->source, text);
+    struct admin_text text;
+    enum torc_status status =
+        wish->scans ? TORC_OK : admin_source_psync_check(&wish->source, &text);
     if (status != TORC_UNSUPPORTED)
-        return status == TORC_OK ? 0 : admin_fail("%s", text);
+        return status == TORC_OK ? 0 : admin_fail("%s", text.text);
     fprintf(stderr,
             "note: this import copies the keys with SCAN, because it cannot use PSYNC (%s).\n",
-            text);
+            text.text);
     wish->scans = true;
     return 0;
 }
@@ -50,40 +51,41 @@ static int way_recall(struct follower *follower)
 
 static int spools_open(struct follower *follower)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
-    return follower->wish->scans || admin_primaries_open(&follower->source, error)
+    struct admin_text error;
+    return follower->wish->scans || admin_primaries_open(&follower->source, &error)
                ? 0
-               : admin_fail("%s", error);
+               : admin_fail("%s", error.text);
 }
 
 /* Tells the nodes too, since `status` would otherwise show only a follower that does not report. */
-static int migration_refuse(struct follower *follower, char error[ADMIN_SOURCE_ERROR_SIZE])
+static int migration_refuse(struct follower *follower, struct admin_text *error)
 {
-    admin_append(error, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+    admin_text_add(error, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
                                              .phase = "stopped",
-                                             .trouble = error,
+                                             .trouble = error->text,
                                              .point_ms = follower->site.position.unix_ms};
     if (!admin_is_dry_run)
         admin_service_report_send(&follower->site.view->map, &report);
-    return admin_fail("%s. The cluster stays closed", error);
+    return admin_fail("%s. The cluster stays closed", error->text);
 }
 
 static int primaries_find(struct follower *follower, bool begins)
 {
     static const struct admin_follow_position none;
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     const struct admin_follow_position *position = begins ? &none : &follower->site.position;
     const struct admin_source_peer given = admin_source_peer_of(&follower->wish->source);
     struct admin_source_layout *layout = &follower->source.layout;
-    if (admin_primaries_find(&follower->wish->source, position, error, layout) != TORC_OK) {
+    if (admin_primaries_find(&follower->wish->source, position, &error, layout) != TORC_OK) {
         if (position->count != 1)
-            return admin_fail("%s", error);
+            return admin_fail("%s", error.text);
         admin_source_layout_single(&given, layout); /* The receiver waits for the server. */
     }
-    if (!begins && !admin_primaries_keep_slots(layout, position->layout_checksum, error))
-        return layout->is_cluster ? migration_refuse(follower, error) : admin_fail("%s", error);
-    return admin_primaries_name(&follower->source, error) ? 0 : admin_fail("%s", error);
+    if (!begins && !admin_primaries_keep_slots(layout, position->layout_checksum, &error))
+        return layout->is_cluster ? migration_refuse(follower, &error)
+                                  : admin_fail("%s", error.text);
+    return admin_primaries_name(&follower->source, &error) ? 0 : admin_fail("%s", error.text);
 }
 
 static int cluster_check(struct follower *follower)
@@ -96,12 +98,12 @@ static int cluster_check(struct follower *follower)
         for (int i = 0; i < FIRST_READS_MAX && outcome == ADMIN_FOLLOW_AGAIN; i++)
             outcome = admin_follow_site_read(site);
         if (outcome != ADMIN_FOLLOW_OPEN)
-            return outcome == ADMIN_FOLLOW_DONE ? 0 : admin_fail("%s", site->trouble);
+            return outcome == ADMIN_FOLLOW_DONE ? 0 : admin_fail("%s", site->trouble.text);
     }
     if (cluster_map_is_loading(map))
         return admin_loading_refuse(map->settings.loading, "imported");
     if (!admin_follow_site_count_keys(site, &count))
-        return admin_fail("%s; `torc-admin status` may say more", site->trouble);
+        return admin_fail("%s; `torc-admin status` may say more", site->trouble.text);
     return count == 0 ? 0
                       : admin_fail("the cluster is open and has %s keys, so nothing was imported. "
                                    "--follow needs an empty cluster",
@@ -134,15 +136,15 @@ static json_t *checks_merge(json_t *all, json_t *one, const char *source)
 
 static int migrations_exclude(struct admin_primaries *source)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     for (size_t i = 0; source->layout.is_cluster && i < source->layout.count; i++) {
-        if (admin_source_layout_get(source->source, &source->layout.primaries[i], error,
+        if (admin_source_layout_get(source->source, &source->layout.primaries[i], &error,
                                     &source->seen) != TORC_OK)
-            return admin_fail("%s", error);
-        if (!admin_primaries_keep_slots(&source->seen, source->layout.checksum, error))
+            return admin_fail("%s", error.text);
+        if (!admin_primaries_keep_slots(&source->seen, source->layout.checksum, &error))
             return admin_fail(
                 "%s, so nothing was changed. Let all migrations end, and run this command again",
-                error);
+                error.text);
     }
     return 0;
 }
@@ -233,7 +235,7 @@ static int begin(struct follower *follower)
     if (code != 0)
         return code;
     if (!admin_follow_site_find_functions(site, &has_functions))
-        return admin_fail("%s; `torc-admin status` may say more", site->trouble);
+        return admin_fail("%s; `torc-admin status` may say more", site->trouble.text);
     fprintf(follower->out, "Cluster %s will follow %s.%s\n",
             admin_id_text(site->view->map.cluster.bytes, WIRE_ID_SIZE).text, wish->source.name,
 
@@ -254,7 +256,7 @@ static int begin(struct follower *follower)
         follower->must_claim = true;
     }
     if (!admin_follow_is_marked(site->view) && !admin_follow_site_mark(site, wish->source.name))
-        return admin_fail("%s. Run this command again", site->trouble);
+        return admin_fail("%s. Run this command again", site->trouble.text);
     return 0;
 }
 
@@ -313,7 +315,7 @@ static int serve(struct follower *follower)
         scans ? admin_copier_run(follower) : admin_follower_run_stages(follower);
     TORC_ASSERT(outcome == ADMIN_FOLLOW_OPEN || outcome == ADMIN_FOLLOW_STOPPED);
     if (outcome == ADMIN_FOLLOW_STOPPED)
-        admin_follower_tell(follower, ADMIN_PHASE_STOPPED, site->trouble);
+        admin_follower_tell(follower, ADMIN_PHASE_STOPPED, site->trouble.text);
     admin_reporter_stop(follower->reporter);
     for (size_t i = 0; i < count; i++)
         admin_applier_fini(&follower->primaries[i].applier);
@@ -323,7 +325,7 @@ static int serve(struct follower *follower)
             admin_json_print(ADMIN_JSON("phase", "ended", "error", json_null()));
         return 0;
     }
-    admin_fail("%s%s%s", site->trouble, site->needs_restart ? ": " RESTART_ADVICE : "",
+    admin_fail("%s%s%s", site->trouble.text, site->needs_restart ? ": " RESTART_ADVICE : "",
                admin_follow_is_marked(site->view) ? ". The cluster stays closed" : "");
     if (admin_is_json)
         admin_json_print(ADMIN_JSON("phase", "stopped", "error", admin_json_error(1)));
@@ -338,7 +340,7 @@ static int alone_run(struct follower *follower)
         return follower->code;
     if (outcome == ADMIN_FOLLOW_OPEN)
         return admin_fail("another command has opened the cluster meanwhile");
-    return admin_fail("%s%s", follower->site.trouble,
+    return admin_fail("%s%s", follower->site.trouble.text,
                       admin_follow_is_marked(follower->site.view) ? ". The cluster stays closed"
                                                                   : "");
 }

@@ -30,11 +30,11 @@ enum { SILENT_MS = 10000 }; /* A follower reports each second. */
 enum torc_status admin_finish_ask(struct finish_primary *primary,
                                   struct admin_source_reply *ret_reply, const char *command)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     struct admin_source_link *link;
     enum torc_status status = admin_source_ask(primary->link, ret_reply, "%s", command);
     if (status != TORC_IO ||
-        admin_source_link_open(&primary->source, -1 /* cancel_fd */, error, &link) != TORC_OK)
+        admin_source_link_open(&primary->source, -1 /* cancel_fd */, &error, &link) != TORC_OK)
         return status;
     admin_source_link_close(primary->link);
     primary->link = link;
@@ -124,17 +124,17 @@ int admin_finish_quiet_check(struct finish *finish)
 }
 
 static int unreachable_report(const struct finish *finish, enum torc_status status,
-                              char error[ADMIN_SOURCE_ERROR_SIZE])
+                              struct admin_text *error)
 {
     if (status == TORC_DENIED)
-        return admin_fail("%s. " SAME_OPTIONS ". " CLOSED, error);
+        return admin_fail("%s. " SAME_OPTIONS ". " CLOSED, error->text);
     /* A server that misses a client certificate may just reset the connection. */
     if (finish->wish->source.tls != NULL)
-        admin_append(error, ADMIN_SOURCE_ERROR_SIZE, ". " SAME_OPTIONS);
+        admin_text_add(error, ". " SAME_OPTIONS);
     return admin_fail("%s. " CLOSED
                       ", since only the source can confirm that no write is missing. If the source "
                       "is gone for good, `torc-admin loading end` opens the cluster as it is",
-                      error);
+                      error->text);
 }
 
 /* Logs in as the follower does, which also accepts a certificate for the host of its command line. */
@@ -156,7 +156,7 @@ static int address_recall(struct finish *finish)
 
 static int primary_open(struct finish *finish, size_t index)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     struct finish_primary *primary = &finish->primaries[index];
     const struct admin_source_peer *server = &finish->layout.primaries[index];
     const char *id = finish->site.position.streams[index].replication_id;
@@ -166,9 +166,9 @@ static int primary_open(struct finish *finish, size_t index)
     if (!admin_source_move(&primary->source, server->host, server->port))
         return admin_fail("%s names a primary without a valid host. " CLOSED, primary->source.name);
     enum torc_status status =
-        admin_source_link_open(&primary->source, -1 /* cancel_fd */, error, &primary->link);
+        admin_source_link_open(&primary->source, -1 /* cancel_fd */, &error, &primary->link);
     if (status != TORC_OK)
-        return unreachable_report(finish, status, error);
+        return unreachable_report(finish, status, &error);
     int code = admin_finish_look(finish, primary, &primary->first);
     if (code != 0 || finish->is_copied || strcmp(id, primary->first.replication_id) == 0 ||
         strcmp(id, primary->first.earlier_id) == 0)
@@ -182,27 +182,27 @@ static int primary_open(struct finish *finish, size_t index)
 }
 
 static bool slots_are_kept(const struct finish *finish, const struct admin_source_layout *layout,
-                           char error[ADMIN_SOURCE_ERROR_SIZE])
+                           struct admin_text *error)
 {
     bool are_kept =
         admin_primaries_keep_slots(layout, finish->site.position.layout_checksum, error);
     if (!are_kept && layout->is_cluster)
-        admin_append(error, ADMIN_SOURCE_ERROR_SIZE, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        admin_text_add(error, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
     return are_kept;
 }
 
 int admin_finish_source_open(struct finish *finish)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     int code = finish->wish->source.port == 0 ? address_recall(finish) : 0;
     if (code != 0)
         return code;
-    enum torc_status status =
-        admin_primaries_find(&finish->wish->source, &finish->site.position, error, &finish->layout);
+    enum torc_status status = admin_primaries_find(&finish->wish->source, &finish->site.position,
+                                                   &error, &finish->layout);
     if (status != TORC_OK)
-        return unreachable_report(finish, status, error);
-    if (!slots_are_kept(finish, &finish->layout, error))
-        return admin_fail("%s. " CLOSED, error);
+        return unreachable_report(finish, status, &error);
+    if (!slots_are_kept(finish, &finish->layout, &error))
+        return admin_fail("%s. " CLOSED, error.text);
     finish->count = finish->layout.count;
     finish->primaries =
         base_alloc_zero(base_allocator_system(), finish->count * sizeof(*finish->primaries));
@@ -223,12 +223,12 @@ void admin_finish_source_close(struct finish *finish)
 }
 
 /* A failover needs the votes of most primaries, so a deposed primary cannot pass while all primaries are asked. */
-bool admin_finish_servers_are_steady(struct finish *finish, char error[ADMIN_SOURCE_ERROR_SIZE])
+bool admin_finish_servers_are_steady(struct finish *finish, struct admin_text *error)
 {
     for (size_t i = 0; i < finish->count; i++) {
         struct finish_primary *primary = &finish->primaries[i];
         if (!admin_source_topology_check(&primary->topology)) {
-            memcpy(error, primary->topology.error, ADMIN_SOURCE_ERROR_SIZE);
+            *error = primary->topology.error;
             return false;
         }
         if (!finish->layout.is_cluster)
@@ -238,9 +238,8 @@ bool admin_finish_servers_are_steady(struct finish *finish, char error[ADMIN_SOU
             !slots_are_kept(finish, &finish->seen, error))
             return false;
         if (finish->count > 1 && !admin_source_layout_equal(&finish->seen, &finish->layout)) {
-            admin_store(error, ADMIN_SOURCE_ERROR_SIZE,
-                        "%s names another primary for some slots. " FAILOVER_ADVICE,
-                        primary->source.name);
+            *error = admin_text("%s names another primary for some slots. " FAILOVER_ADVICE,
+                                primary->source.name);
             return false;
         }
     }
@@ -299,7 +298,7 @@ int admin_finish_position_read(struct finish *finish, bool *ret_has_answered)
     if (outcome == ADMIN_FOLLOW_OPEN)
         return admin_fail(OPENED);
     if (outcome != ADMIN_FOLLOW_DONE)
-        return admin_fail("%s", site->trouble);
+        return admin_fail("%s", site->trouble.text);
     const struct admin_follow_position *position = &site->position;
     if (position->count == 0 ||
         admin_follow_position_count(position, ADMIN_FOLLOW_APPLYING) < position->count ||

@@ -11,10 +11,9 @@
 
 enum torc_status admin_primaries_find(const struct admin_source *source,
                                       const struct admin_follow_position *position,
-                                      char error[ADMIN_SOURCE_ERROR_SIZE],
-                                      struct admin_source_layout *layout)
+                                      struct admin_text *error, struct admin_source_layout *layout)
 {
-    char later_error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text later_error;
     const struct admin_source_peer given = admin_source_peer_of(source);
     enum torc_status status = admin_source_layout_get(source, &given, error, layout);
     for (size_t i = 0;
@@ -22,7 +21,7 @@ enum torc_status admin_primaries_find(const struct admin_source *source,
          i++) {
         const struct admin_source_peer *server = &position->streams[i].server;
         if (!admin_source_peer_equal(server, &given) &&
-            admin_source_layout_get(source, server, later_error, layout) == TORC_OK &&
+            admin_source_layout_get(source, server, &later_error, layout) == TORC_OK &&
             layout->count > 1)
             status = TORC_OK;
     }
@@ -30,20 +29,20 @@ enum torc_status admin_primaries_find(const struct admin_source *source,
         layout->primaries[0] = given;
     if (status != TORC_OK || layout->count <= ADMIN_FOLLOW_PRIMARIES_MAX)
         return status;
-    admin_store(error, ADMIN_SOURCE_ERROR_SIZE,
-                "the Redis Cluster has %zu primaries, and --follow takes up to %d. Stop the "
-                "writers, and import without --follow",
-                layout->count, ADMIN_FOLLOW_PRIMARIES_MAX);
+    *error =
+        admin_text("the Redis Cluster has %zu primaries, and --follow takes up to %d. Stop the "
+                   "writers, and import without --follow",
+                   layout->count, ADMIN_FOLLOW_PRIMARIES_MAX);
     return TORC_TOO_LARGE;
 }
 
 bool admin_primaries_keep_slots(const struct admin_source_layout *layout, uint64_t checksum,
-                                char error[ADMIN_SOURCE_ERROR_SIZE])
+                                struct admin_text *error)
 {
     if (layout->checksum == checksum && !layout->is_migrating)
         return true;
-    admin_store(
-        error, ADMIN_SOURCE_ERROR_SIZE, "%s",
+    *error = admin_text(
+        "%s",
         layout->is_migrating ? "a slot of the Redis Cluster is migrating"
         : layout->is_cluster
             ? "slots of the Redis Cluster have migrated since the import began"
@@ -53,15 +52,14 @@ bool admin_primaries_keep_slots(const struct admin_source_layout *layout, uint64
 
 /* ---- The spools ---- */
 
-bool admin_primaries_name(struct admin_primaries *primaries, char error[ADMIN_SOURCE_ERROR_SIZE])
+bool admin_primaries_name(struct admin_primaries *primaries, struct admin_text *error)
 {
     TORC_ASSERT(primaries->layout.count <= ADMIN_FOLLOW_PRIMARIES_MAX);
     for (size_t i = 0; i < primaries->layout.count; i++) {
         const struct admin_source_peer *peer = &primaries->layout.primaries[i];
         primaries->servers[i] = *primaries->source;
         if (!admin_source_move(&primaries->servers[i], peer->host, peer->port)) {
-            admin_store(error, ADMIN_SOURCE_ERROR_SIZE, "%s names a primary without a valid host",
-                        primaries->source->name);
+            *error = admin_text("%s names a primary without a valid host", primaries->source->name);
             return false;
         }
     }
@@ -75,8 +73,7 @@ static struct admin_text dir_of(const struct admin_primaries *primaries, size_t 
                       : admin_text("%s/primary-%zu", primaries->dir, index + 1);
 }
 
-static bool spool_open(struct admin_primaries *primaries, size_t index,
-                       char error[ADMIN_SOURCE_ERROR_SIZE])
+static bool spool_open(struct admin_primaries *primaries, size_t index, struct admin_text *error)
 {
     const struct admin_text dir = dir_of(primaries, index);
     const struct admin_source_replica_config config = {.source = &primaries->servers[index],
@@ -87,7 +84,7 @@ static bool spool_open(struct admin_primaries *primaries, size_t index,
     return admin_source_replica_open(&config, error, &primaries->replicas[index]) == TORC_OK;
 }
 
-bool admin_primaries_open(struct admin_primaries *primaries, char error[ADMIN_SOURCE_ERROR_SIZE])
+bool admin_primaries_open(struct admin_primaries *primaries, struct admin_text *error)
 {
     for (size_t i = 0; i < primaries->layout.count; i++) {
         if (!spool_open(primaries, i, error))
@@ -98,12 +95,12 @@ bool admin_primaries_open(struct admin_primaries *primaries, char error[ADMIN_SO
 
 void admin_primaries_close(struct admin_primaries *primaries, bool removes)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     TORC_ASSERT(!removes || primaries->replicas[0] != NULL);
     for (size_t i = ADMIN_FOLLOW_PRIMARIES_MAX; i-- > 0;) {
         if (removes && primaries->replicas[i] == NULL &&
             access(dir_of(primaries, i).text, F_OK) == 0)
-            (void)spool_open(primaries, i, error);
+            (void)spool_open(primaries, i, &error);
         admin_source_replica_close(primaries->replicas[i], removes);
         primaries->replicas[i] = NULL;
         if (removes && i > 0)
@@ -173,7 +170,7 @@ static struct admin_source_peer informant_choose(struct admin_primaries *primari
     return server_of(&state);
 }
 
-bool admin_primaries_watch(struct admin_primaries *primaries, char error[ADMIN_SOURCE_ERROR_SIZE])
+bool admin_primaries_watch(struct admin_primaries *primaries, struct admin_text *error)
 {
     struct admin_source_layout *layout = &primaries->layout;
     const struct admin_source_peer informant = informant_choose(primaries);

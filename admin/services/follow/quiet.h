@@ -17,7 +17,7 @@ struct admin_quiet { /* All zero at first. */
     size_t count;
     uint64_t began_ms;
     bool is_written; /* The last failure is a write, and no trouble with a server. */
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
 };
 
 /* Takes the first look. Call it before the snapshot is requested. Close `quiet` in any case. */

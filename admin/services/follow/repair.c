@@ -184,7 +184,7 @@ static bool round_run(struct repair *repair, const struct round *round, bool can
     if (outcome == ADMIN_FOLLOW_REFUSED && can_shrink)
         return false;
     if (outcome != ADMIN_FOLLOW_DONE)
-        return key_give_up(repair, round->keys[0], finish->site.trouble);
+        return key_give_up(repair, round->keys[0], finish->site.trouble.text);
     TORC_ASSERT(torc_reply_value(ours)->count == round->count);
     for (size_t i = 0; i < finish->count && !must_end(repair); i++)
         theirs_compare(repair, round, &finish->primaries[i], torc_reply_value(ours));
@@ -316,11 +316,11 @@ static void page_fetch(struct repair *repair)
         }
         if (must_end(repair) || failures < (outcome == ADMIN_FOLLOW_AGAIN ? FAILURES_MAX : 1))
             continue;
-        ADMIN_APPEND(site->trouble, ". %s",
-                     outcome == ADMIN_FOLLOW_AGAIN
-                         ? "Run this command again; --pause-writers also holds expiries back"
-                         : "Delete or exclude the key, or run the follower with --restart");
-        (void)key_give_up(repair, round.keys[0], site->trouble);
+        admin_text_add(&site->trouble, ". %s",
+                       outcome == ADMIN_FOLLOW_AGAIN
+                           ? "Run this command again; --pause-writers also holds expiries back"
+                           : "Delete or exclude the key, or run the follower with --restart");
+        (void)key_give_up(repair, round.keys[0], site->trouble.text);
     }
 }
 
@@ -375,11 +375,11 @@ static enum admin_follow_outcome our_keys_repair(void *context, const struct tor
 /* The walk has a link of its own, since a look may replace the primary's link. */
 static void primary_search(struct repair *repair, const struct finish_primary *primary)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     struct admin_source_link *link = NULL;
     uint32_t selected = 0;
-    if (admin_source_link_open(&primary->source, -1 /* cancel_fd */, error, &link) != TORC_OK)
-        repair->code = admin_fail("%s. " CLOSED, error);
+    if (admin_source_link_open(&primary->source, -1 /* cancel_fd */, &error, &link) != TORC_OK)
+        repair->code = admin_fail("%s. " CLOSED, error.text);
     else if ((admin_source_select(link, repair->database, &selected) != TORC_OK ||
               admin_source_keys_walk(link, their_key_repair, repair) != TORC_OK) &&
              !must_end(repair))
@@ -399,7 +399,7 @@ static void database_search(struct repair *repair)
         admin_sweep_walk(&finish->site, repair->database, our_keys_repair, repair) !=
             ADMIN_FOLLOW_DONE &&
         !must_end(repair))
-        repair->code = admin_fail("%s. " CLOSED, finish->site.trouble);
+        repair->code = admin_fail("%s. " CLOSED, finish->site.trouble.text);
     page_repair(repair);
 }
 

@@ -31,7 +31,7 @@ struct sight {
     uint64_t snapshot_received, snapshot_size, spool_size;
     bool lacks_snapshot_size;
     bool catches_up;
-    char trouble[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text trouble;
     bool is_superseded; /* The trouble is that a replica of the source has become a primary. */
 };
 
@@ -43,7 +43,7 @@ struct admin_reporter {
 
     pthread_mutex_t mutex; /* For the next six fields. */
     struct admin_follow_progress progress;
-    char trouble[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text trouble;
     struct cluster_map next_map;
     bool has_next_map, stops;
     uint64_t reached_ms;
@@ -86,12 +86,12 @@ static void primary_look(struct admin_reporter *reporter, size_t index,
     sight->lacks_snapshot_size |= source->snapshot_size == 0;
     sight->spool_size += source->spool_size;
     /* The receiver's own text advises a restart of the whole import. */
-    if (sight->trouble[0] == '\0' && source->needs_snapshot && reporter->count > 1)
-        ADMIN_STORE(sight->trouble, "no server continues the stream of the primary %s",
-                    admin_address(source->host, source->port).text);
-    else if (sight->trouble[0] == '\0')
-        memcpy(sight->trouble, source->trouble, sizeof(sight->trouble));
-    sight->catches_up &= has_snapshot && lag->catches_up && sight->trouble[0] == '\0';
+    if (sight->trouble.text[0] == '\0' && source->needs_snapshot && reporter->count > 1)
+        sight->trouble = admin_text("no server continues the stream of the primary %s",
+                                    admin_address(source->host, source->port).text);
+    else if (sight->trouble.text[0] == '\0')
+        sight->trouble = source->trouble;
+    sight->catches_up &= has_snapshot && lag->catches_up && sight->trouble.text[0] == '\0';
 }
 
 /* False: the reporter is to stop. */
@@ -104,12 +104,12 @@ static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
                                 .write_count = reporter->progress.write_count,
                                 .reached_ms = UINT64_MAX,
                                 .catches_up = reporter->progress.phase == ADMIN_PHASE_APPLYING};
-    memcpy(ret_sight->trouble, reporter->trouble, sizeof(ret_sight->trouble));
+    ret_sight->trouble = reporter->trouble;
     if (reporter->replicas == NULL) {
         const uint64_t now_ms = admin_unix_ms();
         ret_sight->reached_ms = reporter->progress.reached_unix_ms;
         ret_sight->lag_ms = now_ms - base_earlier(ret_sight->reached_ms, now_ms);
-        ret_sight->catches_up &= ret_sight->trouble[0] == '\0';
+        ret_sight->catches_up &= ret_sight->trouble.text[0] == '\0';
     }
     for (size_t i = 0; reporter->replicas != NULL && i < reporter->count; i++) {
         admin_source_replica_state(reporter->replicas[i], &source);
@@ -117,10 +117,10 @@ static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
         if (source.promoted.port != 0)
             promoted = source.promoted;
     }
-    ret_sight->is_superseded = ret_sight->trouble[0] == '\0' && promoted.port != 0;
+    ret_sight->is_superseded = ret_sight->trouble.text[0] == '\0' && promoted.port != 0;
     if (ret_sight->is_superseded)
-        ADMIN_STORE(ret_sight->trouble, ADMIN_SOURCE_PROMOTED ": %s",
-                    admin_address(promoted.host, promoted.port).text);
+        ret_sight->trouble = admin_text(ADMIN_SOURCE_PROMOTED ": %s",
+                                        admin_address(promoted.host, promoted.port).text);
     reporter->reached_ms = ret_sight->reached_ms;
     if (reporter->has_next_map)
         cluster_map_copy(&reporter->map, &reporter->next_map);
@@ -142,7 +142,7 @@ static void line_log(const struct admin_reporter *reporter, const struct sight *
     uint64_t rate = (sight->write_count - reporter->shown.write_count) * 1000 / (passed_ms + 1);
     if (sight->phase == ADMIN_PHASE_WAITING)
         line = admin_text("waiting for the snapshot%s",
-                          sight->trouble[0] != '\0'
+                          sight->trouble.text[0] != '\0'
                               ? ""
                               : ", which the source begins after its repl-diskless-sync-delay");
     else if (sight->phase == ADMIN_PHASE_RECEIVING)
@@ -160,8 +160,9 @@ static void line_log(const struct admin_reporter *reporter, const struct sight *
                                                : "not catching up",
                           admin_bytes(sight->lag_bytes).text, admin_duration(sight->lag_ms).text,
                           admin_count(rate).text);
-    if (sight->trouble[0] != '\0')
-        admin_service_log(BASE_LOG_WARN, "import_trouble", "%s; %s", line.text, sight->trouble);
+    if (sight->trouble.text[0] != '\0')
+        admin_service_log(BASE_LOG_WARN, "import_trouble", "%s; %s", line.text,
+                          sight->trouble.text);
     else
         admin_service_log(BASE_LOG_INFO, "import_progress", "%s", line.text);
     /* Scripts wait for this line before they stop the writers. */
@@ -176,8 +177,9 @@ static void json_print(const struct admin_reporter *reporter, const struct sight
         "lag_ms", admin_json_number(true, sight->lag_ms), "catches_up", sight->catches_up,
         "caught_up", has_caught_up(sight), "writes", admin_json_number(true, sight->write_count),
         "snapshot_bytes", admin_json_number(true, sight->snapshot_received), "spool_bytes",
-        admin_json_number(true, sight->spool_size), "trouble", admin_json_label(sight->trouble),
-        "primaries", admin_json_number(true, reporter->count));
+        admin_json_number(true, sight->spool_size), "trouble",
+        admin_json_label(sight->trouble.text), "primaries",
+        admin_json_number(true, reporter->count));
     admin_json_print(json);
 }
 
@@ -189,7 +191,7 @@ static void show(struct admin_reporter *reporter, const struct sight *sight, uin
     bool has_bar = sight->phase == ADMIN_PHASE_CHECKING || sight->phase == ADMIN_PHASE_LOADING;
     bool has_changed = sight->phase != shown->phase ||
                        has_caught_up(sight) != has_caught_up(shown) ||
-                       (sight->trouble[0] == '\0') != (shown->trouble[0] == '\0');
+                       (sight->trouble.text[0] == '\0') != (shown->trouble.text[0] == '\0');
     uint64_t due_ms = reporter->json         ? REPORT_MS
                       : has_bar              ? UINT64_MAX
                       : has_caught_up(sight) ? CALM_LINE_MS
@@ -198,7 +200,7 @@ static void show(struct admin_reporter *reporter, const struct sight *sight, uin
         return;
     if (reporter->json)
         json_print(reporter, sight);
-    if ((has_changed || !reporter->json) && (!has_bar || sight->trouble[0] != '\0'))
+    if ((has_changed || !reporter->json) && (!has_bar || sight->trouble.text[0] != '\0'))
         line_log(reporter, sight, passed_ms);
     fflush(stdout);
     reporter->shown = *sight;
@@ -209,7 +211,7 @@ static void report_send(const struct admin_reporter *reporter, const struct sigh
 {
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
                                              .phase = phase_names[sight->phase],
-                                             .trouble = sight->trouble,
+                                             .trouble = sight->trouble.text,
                                              .lag_bytes = sight->lag_bytes,
                                              .lag_ms = sight->lag_ms,
                                              .point_ms = sight->reached_ms,
@@ -226,7 +228,7 @@ static void *run(void *context)
     while (admin_wait_next(&wait) && look(reporter, &sight)) {
         uint64_t now_ms = admin_now_ms();
         /* `--finish` must hear of a promotion at once. */
-        bool is_news = (sight.trouble[0] == '\0') != (reporter->shown.trouble[0] == '\0');
+        bool is_news = (sight.trouble.text[0] == '\0') != (reporter->shown.trouble.text[0] == '\0');
         show(reporter, &sight, now_ms);
         if (is_news || now_ms - reporter->reported_ms >= REPORT_MS) {
             reporter->reported_ms = now_ms;
@@ -287,7 +289,7 @@ void admin_reporter_tell(struct admin_reporter *reporter,
 {
     TORC_ASSERT(progress->phase != ADMIN_PHASE_RECEIVING);
     pthread_mutex_lock(&reporter->mutex);
-    ADMIN_STORE(reporter->trouble, "%s", progress->trouble != NULL ? progress->trouble : "");
+    reporter->trouble = admin_text("%s", progress->trouble != NULL ? progress->trouble : "");
     reporter->progress = *progress;
     reporter->progress.trouble = NULL;
     pthread_mutex_unlock(&reporter->mutex);

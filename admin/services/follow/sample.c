@@ -177,7 +177,7 @@ static enum torc_status source_receive(struct sample *sample, struct base_builde
         theirs_add(out, reply, 0 /* depth */);
     if (status == TORC_OK || status == TORC_UNSUPPORTED)
         return TORC_OK;
-    ADMIN_STORE(sample->site->trouble, "%s", admin_source_link_error(sample->link));
+    sample->site->trouble = admin_text("%s", admin_source_link_error(sample->link));
     return status == TORC_DENIED ? TORC_DENIED : TORC_IO;
 }
 
@@ -203,11 +203,10 @@ static enum torc_status difference_judge(struct sample *sample, const struct bas
     status = source_ask(sample, exists, 2, &sample->ours);
     if (status != TORC_OK || !base_word_is(first_text(&sample->ours), "1"))
         return status;
-    ADMIN_STORE(sample->site->trouble,
-                "%.*s of the key \"%s\" in database %" PRIu32
-                " has another reply in the cluster than in the source",
-                (int)words[0].size, words[0].data, admin_source_show(words[1]).text,
-                sample->database);
+    sample->site->trouble = admin_text("%.*s of the key \"%s\" in database %" PRIu32
+                                       " has another reply in the cluster than in the source",
+                                       (int)words[0].size, words[0].data,
+                                       admin_source_show(words[1]).text, sample->database);
     return TORC_CONDITION;
 }
 

@@ -40,7 +40,7 @@ struct admin_follow_site {
     struct admin_follow_position position; /* As it was last read or written. */
     struct base_builder row;               /* Its bytes, which may be of an older format. */
     uint64_t swaps;                        /* The cluster's number of SWAPDBs at the last read. */
-    char trouble[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text trouble;
     enum libtorc_limit limit; /* The last command that was refused has failed at this limit. */
     bool needs_restart;       /* The trouble is of a spool, and only a new snapshot ends it. */
 };

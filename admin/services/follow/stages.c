@@ -47,7 +47,7 @@ void admin_follower_tell(struct follower *follower, enum admin_follow_phase phas
 static enum admin_follow_outcome note(struct follower *follower, enum admin_follow_outcome outcome,
                                       const char *trouble)
 {
-    ADMIN_STORE(follower->site.trouble, "%s", trouble);
+    follower->site.trouble = admin_text("%s", trouble);
     return outcome;
 }
 
@@ -157,10 +157,10 @@ static enum admin_follow_outcome resync(struct follower *follower, size_t index)
         primary->resync_count = 0;
     primary->resynced_ms = admin_now_ms();
     if (primary->resync_count == RESYNCS_MAX) {
-        ADMIN_STORE(follower->site.trouble,
-                    "the slots of %s have needed %d new snapshots. Raise repl-backlog-size on all "
-                    "nodes, and run this command again",
-                    follower->source.servers[index].name, RESYNCS_MAX);
+        follower->site.trouble = admin_text(
+            "the slots of %s have needed %d new snapshots. Raise repl-backlog-size on all "
+            "nodes, and run this command again",
+            follower->source.servers[index].name, RESYNCS_MAX);
         return ADMIN_FOLLOW_STOPPED;
     }
     next.streams[index] =
@@ -177,8 +177,8 @@ static enum admin_follow_outcome source_watch(struct follower *follower)
     struct admin_follow_site *site = &follower->site;
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_DONE;
     const uint64_t began_ms = admin_now_ms();
-    if (!admin_primaries_watch(&follower->source, site->trouble)) {
-        ADMIN_APPEND(site->trouble, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+    if (!admin_primaries_watch(&follower->source, &site->trouble)) {
+        admin_text_add(&site->trouble, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
         return ADMIN_FOLLOW_STOPPED;
     }
     bool one_continues = false;
@@ -429,7 +429,7 @@ static const char *spool_look(struct follower *follower, size_t index)
     if (!needs_receiver || !spool->has_failed || awaits_resync(follower, index))
         return NULL;
     follower->site.needs_restart = spool->needs_snapshot;
-    return spool->trouble;
+    return spool->trouble.text;
 }
 
 /* Snapshots are loaded together, so that one sweep and one count serve all of them. */
@@ -501,7 +501,7 @@ enum admin_follow_outcome admin_follower_run_stages(struct follower *follower)
             continue;
         }
         /* One failure, as after an election or at the end of the mark, is not worth a word. */
-        admin_follower_tell(follower, follower->phase, retry.tries > 1 ? site->trouble : NULL);
+        admin_follower_tell(follower, follower->phase, retry.tries > 1 ? site->trouble.text : NULL);
         admin_wait_next(&retry);
         outcome = admin_follow_site_take(site);
         admin_reporter_set_map(follower->reporter, &site->view->map);

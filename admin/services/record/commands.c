@@ -43,13 +43,12 @@ static int record(struct recorder_order *order, const struct admin_target_option
 {
     static const struct admin_service service = {.name = "recorder", .log_exit = exit_log};
     static struct admin_view view;
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     int code = admin_target_find(where, &view.target);
     if (code != 0)
         return code;
-    order->objects = admin_objects_open(order->location, true /* may_create */, failure);
+    order->objects = admin_objects_open(order->location, true /* may_create */, admin_why);
     if (order->objects == NULL)
-        return admin_refuse("%s", failure);
+        return admin_refuse("%s", admin_why);
     code = admin_service_begin(&service);
     if (code == 0) {
         admin_service_ready();
@@ -171,15 +170,14 @@ int admin_history_record_main(int argc, char **argv)
 int admin_history_record_once(struct admin_view *view, const char *archive,
                               struct admin_history_head *ret_head)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     const struct recorder_order order = {
-        .objects = admin_objects_open(archive, true /* may_create */, failure),
+        .objects = admin_objects_open(archive, true /* may_create */, admin_why),
         .location = archive,
         .interval_ms = ADMIN_CUT_INTERVAL_MS,
         .journal_size = JOURNAL_SIZE,
         .ret_single = ret_head};
     if (order.objects == NULL)
-        return admin_fail("%s", failure);
+        return admin_fail("%s", admin_why);
     int code = recorder_service_run(&order, &view->map);
     admin_objects_close(order.objects);
     admin_view_refresh(view);

@@ -325,12 +325,11 @@ static int turn(struct follower *follower)
 /* Opening a remote archive sends no request, so waiting after a failure is of no use. */
 static int address_check(const char *archive)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     if (!admin_objects_is_remote(archive))
         return 0;
-    struct admin_objects *objects = admin_objects_open(archive, false /* may_create */, failure);
+    struct admin_objects *objects = admin_objects_open(archive, false /* may_create */, admin_why);
     if (objects == NULL)
-        return admin_refuse("%s", failure);
+        return admin_refuse("%s", admin_why);
     admin_objects_close(objects);
     return 0;
 }

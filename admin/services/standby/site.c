@@ -210,11 +210,12 @@ static const char *on_set_users(void *context, struct base_bytes record)
 
 static const char *on_set_settings(void *context, const struct admin_saved_settings *source)
 {
-    static char text[ADMIN_PLACE_TEXT_SIZE];
+    static struct admin_text text;
     struct admin_site *site = context;
     if (!cluster_map_is_standby(&site->view.map))
         return "another command has promoted the standby";
-    return admin_settings_copy(source, &site->view, ADMIN_SETTINGS_FOLLOW, text) ? NULL : text;
+    return admin_settings_copy(source, &site->view, ADMIN_SETTINGS_FOLLOW, &text) ? NULL
+                                                                                  : text.text;
 }
 
 int admin_site_open(struct admin_site *site, const struct admin_target_options *where)
@@ -358,7 +359,6 @@ int admin_site_check_spool(const char *dir)
 
 int admin_site_open_spool(struct admin_site *site, const char *dir)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     struct stat found;
     struct admin_text path = admin_text(
         "%s/torc-spool-%s-%u", spool_parent(dir),
@@ -370,8 +370,9 @@ int admin_site_open_spool(struct admin_site *site, const char *dir)
     if (!S_ISDIR(found.st_mode) || found.st_uid != geteuid() || (found.st_mode & 077) != 0)
         return admin_refuse("the spool %s must be a directory that only this user can use",
                             path.text);
-    site->input.spool = admin_objects_directory(site->spool_name, false /* may_create */, failure);
-    return site->input.spool != NULL ? 0 : admin_refuse("%s", failure);
+    site->input.spool =
+        admin_objects_directory(site->spool_name, false /* may_create */, admin_why);
+    return site->input.spool != NULL ? 0 : admin_refuse("%s", admin_why);
 }
 
 void admin_site_delete_spool(struct admin_site *site)
@@ -508,9 +509,10 @@ int admin_site_conclude(struct admin_site *site,
 
 void admin_site_mirror(struct admin_site *site, const struct admin_saved_settings *source)
 {
-    char text[ADMIN_PLACE_TEXT_SIZE];
-    if (!admin_settings_copy(source, &site->view, ADMIN_SETTINGS_MIRROR, text))
-        admin_print(stderr, "warning: some settings of the source are not copied: %s.\n", text);
+    struct admin_text text;
+    if (!admin_settings_copy(source, &site->view, ADMIN_SETTINGS_MIRROR, &text))
+        admin_print(stderr, "warning: some settings of the source are not copied: %s.\n",
+                    text.text);
 }
 
 /* ---- Points ---- */

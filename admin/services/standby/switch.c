@@ -174,7 +174,6 @@ static int last_point_check(struct handover *handover, struct admin_history_head
 /* Makes sure that the standby's history can begin, since the source is closed by then. */
 static int new_archive_check(struct handover *handover)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     struct admin_history_span span;
     struct admin_history_head head = {0};
     if (admin_site_name_archive(handover->new_archive, handover->new_name) != 0)
@@ -187,9 +186,9 @@ static int new_archive_check(struct handover *handover)
     if (new_directory_make(handover) != 0 || owner_check(handover->new_name) != 0)
         return 1;
     struct admin_objects *objects =
-        admin_objects_open(handover->new_name, true /* may_create */, failure);
+        admin_objects_open(handover->new_name, true /* may_create */, admin_why);
     if (objects == NULL)
-        return admin_refuse("%s", failure);
+        return admin_refuse("%s", admin_why);
     struct admin_history_reader *reader = admin_history_reader_new(objects, 0 /* threads */);
     int code = 0;
     if (admin_history_read_span(reader, &span) != TORC_OK ||
@@ -322,7 +321,6 @@ static int standby_reach(struct handover *handover)
 /* A recorder without --keep would otherwise prune the new archive after the usual time. */
 static int retention_copy(struct handover *handover)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     struct admin_objects *old = handover->to.site.archive;
     struct admin_history_retention kept = {0}, own = {0};
     if (handover->new_archive == NULL)
@@ -330,9 +328,9 @@ static int retention_copy(struct handover *handover)
     if (!admin_history_retention_read(old, &kept))
         return admin_fail("%s", old->failure);
     struct admin_objects *objects =
-        admin_objects_open(handover->new_name, false /* may_create */, failure);
+        admin_objects_open(handover->new_name, false /* may_create */, admin_why);
     if (objects == NULL)
-        return admin_fail("%s", failure);
+        return admin_fail("%s", admin_why);
     own.wish_ms = kept.keep_ms;
     bool is_done = admin_history_retention_read(objects, &own) &&
                    (own.keep_ms != 0 || own.wish_ms == 0 ||

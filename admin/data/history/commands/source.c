@@ -31,16 +31,15 @@ json_t *admin_history_point_json(uint64_t number, uint64_t time_ms)
 int admin_history_source_open(struct admin_history_source *source, const char *location,
                               bool may_be_empty)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
     size_t size;
     *source = (struct admin_history_source){.location = location};
     FILE *word = open_memstream(&source->word, &size);
     TORC_ASSERT(word != NULL);
     admin_word_write(location, word);
     fclose(word);
-    source->objects = admin_objects_open(location, false /* may_create */, failure);
+    source->objects = admin_objects_open(location, false /* may_create */, admin_why);
     if (source->objects == NULL)
-        return admin_refuse("%s", failure);
+        return admin_refuse("%s", admin_why);
     source->reader = admin_history_reader_new(source->objects, ADMIN_HISTORY_THREADS);
     enum torc_status status = admin_history_read_span(source->reader, &source->span);
     if (status != TORC_OK)

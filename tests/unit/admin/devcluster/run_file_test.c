@@ -26,12 +26,12 @@ static void tear_down(void)
 TEST_BODY(run_file, a_reused_pid_is_not_alive, set_up, tear_down)
 {
     struct admin_run run, again;
-    char error[256];
+    struct admin_text error;
     struct admin_text config = admin_dev_path(&dev, 0, ".yaml");
     struct admin_text log = admin_dev_path(&dev, 0, ".log");
     char *argv[] = {"/usr/bin/tail", "-f", "/dev/null", config.text, NULL};
     memset(&run, 0, sizeof(run));
-    run.processes[0] = admin_process_start(argv, log.text, error, sizeof(error));
+    run.processes[0] = admin_process_start(argv, log.text, &error);
     cr_assert_neq(run.processes[0].pid, 0);
     run.processes[1] = run.processes[0];
     cr_assert_eq(admin_run_store(&dev, &run), 0);

@@ -102,9 +102,9 @@ static bool file_says(const char *name, const char *text)
 
 static void expect_ask(const char *request, const char *expected)
 {
-    char reason[ADMIN_CONTROL_TEXT_SIZE];
-    admin_supervisor_ask(&dev, request, WAIT_MS_MAX, reason);
-    cr_assert_str_eq(reason, expected);
+    struct admin_text reason;
+    admin_supervisor_ask(&dev, request, WAIT_MS_MAX, &reason);
+    cr_assert_str_eq(reason.text, expected);
 }
 
 /* All processes run with their settings files. "down" ends them, and releases the lock. */
@@ -203,9 +203,9 @@ TEST_BODY(supervisor, orphans_can_be_ended, set_up, tear_down)
     kill(pid, SIGKILL);
     waitpid(pid, NULL, 0);
     cr_assert(alive(0) && alive(1) && alive(2));
-    char reason[ADMIN_CONTROL_TEXT_SIZE];
-    cr_assert_eq(admin_supervisor_ask(&dev, "down", 1000, reason), 1);
-    cr_assert_str_eq(reason, "");
+    struct admin_text reason;
+    cr_assert_eq(admin_supervisor_ask(&dev, "down", 1000, &reason), 1);
+    cr_assert_str_eq(reason.text, "");
     int lock_fd = admin_supervisor_lock(&dev);
     cr_assert_geq(lock_fd, 0, "the lock must not outlive the supervisor in its children");
     admin_run_load(&dev, &run);

@@ -10,7 +10,7 @@
 
 static struct mock *mock;
 static struct admin_source_layout layout, before;
-static char error[ADMIN_SOURCE_ERROR_SIZE];
+static struct admin_text error;
 
 static void start(void)
 {
@@ -26,7 +26,7 @@ static enum torc_status get(const char *slots)
     const struct admin_source_peer server = admin_source_peer_of(mock_source(mock));
     before = layout;
     mock_on(mock, "CLUSTER SLOTS", MOCK_WHOLE, slots);
-    return admin_source_layout_get(mock_source(mock), &server, error, &layout);
+    return admin_source_layout_get(mock_source(mock), &server, &error, &layout);
 }
 
 Test(layout, the_checksum_changes_with_a_migration_and_not_with_a_failover)
@@ -54,5 +54,5 @@ Test(layout, only_several_primaries_need_the_right_to_list_slots)
     mock_on_text(mock, "CLUSTER INFO", "cluster_size:1\n");
     cr_assert(get("-NOPERM no\r\n") == TORC_OK && layout.count == 1);
     mock_on_text(mock, "CLUSTER INFO", "cluster_size:2\n");
-    cr_assert(get("-NOPERM no\r\n") == TORC_DENIED && strstr(error, "+cluster|slots") != NULL);
+    cr_assert(get("-NOPERM no\r\n") == TORC_DENIED && strstr(error.text, "+cluster|slots") != NULL);
 }

@@ -58,16 +58,16 @@ Test(link, no_error_has_the_password)
     static const char *const replies[] = {
         "-ERR unknown command 'AUTH', with args beginning with: 'secret'\r\n", "-ERR secret\r\n",
         "-WRONGPASS secret\r\n", "secret\r\n"};
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     struct mock *mock = mock_start();
     struct admin_source_link *link = NULL;
     snprintf(mock_source(mock)->user, ADMIN_SOURCE_USER_SIZE, "mover");
     snprintf(mock_source(mock)->password, ADMIN_SOURCE_PASSWORD_SIZE, "secret");
     for (size_t i = 0; i < 4; i++) {
         mock_on(mock, "AUTH", MOCK_WHOLE, replies[i]);
-        cr_assert_eq(admin_source_link_open(mock_source(mock), -1, error, &link),
+        cr_assert_eq(admin_source_link_open(mock_source(mock), -1, &error, &link),
                      i < 3 ? TORC_DENIED : TORC_MALFORMED);
-        cr_assert_null(strstr(error, "secret"), "%s", error);
+        cr_assert_null(strstr(error.text, "secret"), "%s", error.text);
     }
     cr_assert_eq(mock_count(mock, "AUTH mover secret\n"), 4);
 }
@@ -75,10 +75,10 @@ Test(link, no_error_has_the_password)
 /* A server that says nothing holds up neither a deadline nor the end of the tool. */
 Test(link, waits_end)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     struct admin_source_link *link = NULL;
     int cancel_fd = eventfd(0, 0);
-    cr_assert_eq(admin_source_link_open(mock_source(mock_start()), cancel_fd, error, &link),
+    cr_assert_eq(admin_source_link_open(mock_source(mock_start()), cancel_fd, &error, &link),
                  TORC_OK);
     cr_assert_eq(admin_source_link_fill(link, 10), TORC_TIMEOUT);
     cr_assert_eq(eventfd_write(cancel_fd, 1), 0);

@@ -114,9 +114,9 @@ struct admin_source *mock_source(struct mock *mock)
 
 struct admin_source_link *mock_link(struct mock *mock)
 {
-    char error[ADMIN_SOURCE_ERROR_SIZE];
+    struct admin_text error;
     struct admin_source_link *link = NULL;
-    enum torc_status status = admin_source_link_open(&mock->source, -1, error, &link);
+    enum torc_status status = admin_source_link_open(&mock->source, -1, &error, &link);
     TORC_ASSERT(status == TORC_OK);
     return link;
 }

@@ -8,7 +8,7 @@
 
 #define FULL "\n\n+FULLRESYNC " ID_A " 77\r\n\n"
 
-static char file[256], said[ADMIN_SOURCE_ERROR_SIZE];
+static char file[256], said[ADMIN_TEXT_SIZE];
 static struct admin_source_answer answer;
 static struct admin_source_request request;
 

@@ -14,7 +14,8 @@
     "role:master\nmaster_replid:" ID_B "\nmaster_replid2:" ID_A "\nsecond_repl_offset:%d\n"
 #define FULL "+FULLRESYNC " ID_A " 100\r\n"
 
-static char dir[SCRATCH_PATH_SIZE], error[ADMIN_SOURCE_ERROR_SIZE];
+static char dir[SCRATCH_PATH_SIZE];
+static struct admin_text error;
 static struct admin_source_replica *replica;
 static struct admin_source_state state;
 static struct mock *mock;
@@ -22,7 +23,7 @@ static struct mock *mock;
 #define AWAIT(condition)                                                                           \
     for (uint64_t deadline_ms = admin_now_ms() + 30000;                                            \
          admin_source_replica_state(replica, &state), !(condition); admin_wait_delay(2))           \
-    cr_assert_lt(admin_now_ms(), deadline_ms, "%s", state.trouble)
+    cr_assert_lt(admin_now_ms(), deadline_ms, "%s", state.trouble.text)
 
 static void setup(void)
 {
@@ -44,23 +45,24 @@ static void start(struct mock *server, uint64_t size_max)
 {
     const struct admin_source_replica_config config = {mock_source(server), dir, size_max};
     admin_source_replica_close(replica, false);
-    cr_assert_eq(admin_source_replica_open(&config, error, &replica), TORC_OK);
+    cr_assert_eq(admin_source_replica_open(&config, &error, &replica), TORC_OK);
     admin_source_replica_start(replica);
 }
 
 static void expect_command(uint64_t end_offset)
 {
     struct admin_source_command command;
-    cr_assert_eq(admin_source_replica_read(replica, 30000, error, &command), TORC_OK, "%s", error);
+    cr_assert_eq(admin_source_replica_read(replica, 30000, &error, &command), TORC_OK, "%s",
+                 error.text);
     cr_assert_eq(command.end_offset, end_offset);
 }
 
 static void expect_failure(const char *advice)
 {
     struct admin_source_command command;
-    enum torc_status status = admin_source_replica_read(replica, 30000, error, &command);
-    cr_assert(status != TORC_OK && status != TORC_TIMEOUT && strstr(error, advice) != NULL, "%s",
-              error);
+    enum torc_status status = admin_source_replica_read(replica, 30000, &error, &command);
+    cr_assert(status != TORC_OK && status != TORC_TIMEOUT && strstr(error.text, advice) != NULL,
+              "%s", error.text);
 }
 
 /* Leaves the reader at offset 114. */
@@ -68,7 +70,7 @@ static void follow(uint64_t size_max)
 {
     start(mock, size_max);
     AWAIT(state.phase == ADMIN_SOURCE_STREAMING);
-    cr_assert_eq(admin_source_replica_seek(replica, state.snapshot_offset, error), TORC_OK);
+    cr_assert_eq(admin_source_replica_seek(replica, state.snapshot_offset, &error), TORC_OK);
     expect_command(114);
 }
 
@@ -78,7 +80,7 @@ Test(replica, it_continues_at_the_very_byte)
     struct admin_source_command command;
     follow(0);
     uint64_t id = state.spool_id;
-    cr_assert_eq(admin_source_replica_read(replica, 0, error, &command), TORC_TIMEOUT);
+    cr_assert_eq(admin_source_replica_read(replica, 0, &error, &command), TORC_TIMEOUT);
     mock_on(mock, "PSYNC " ID_A " 119\n", MOCK_WHOLE, "+CONTINUE\r\n$4\r\nPING\r\n");
     mock_on(mock, "PSYNC " ID_A " 129\n", MOCK_WHOLE, "+CONTINUE\r\n" PING);
     mock_stream(mock, "*1\r\n");
@@ -86,7 +88,7 @@ Test(replica, it_continues_at_the_very_byte)
     expect_command(128);
     AWAIT(state.reconnects == 1);
     start(mock, 0);
-    cr_assert_eq(admin_source_replica_seek(replica, 114, error), TORC_OK);
+    cr_assert_eq(admin_source_replica_seek(replica, 114, &error), TORC_OK);
     expect_command(128);
     expect_command(142);
     AWAIT(state.spool_id == id && state.has_snapshot);
@@ -118,7 +120,7 @@ Test(replica, it_leaves_a_server_that_shuts_down_only_with_all_writes)
     looks_await();
     AWAIT(state.is_connected);
     mock_stream(mock, PING);
-    AWAIT(!state.is_connected && strstr(state.trouble, "is shutting down") != NULL);
+    AWAIT(!state.is_connected && strstr(state.trouble.text, "is shutting down") != NULL);
     looks_await();
     cr_assert(state.synced_offset == 128 && mock_count(mock, "PSYNC") == 1);
 }
@@ -183,13 +185,13 @@ Test(replica, a_source_that_cannot_continue_is_left_alone)
     expect_failure("repl-backlog-size");
     mock_on_text(mock, "INFO", PROMOTED, 114);
     start(mock, 0);
-    AWAIT(state.has_failed && strstr(state.trouble, "without the last bytes") != NULL);
+    AWAIT(state.has_failed && strstr(state.trouble.text, "without the last bytes") != NULL);
     cr_assert_eq(mock_count(mock, "PSYNC"), 1);
     mock_on_text(mock, "INFO", PRIMARY);
     mock_on(mock, "PSYNC", MOCK_WHOLE, FULL "$5\r\nOTHER");
     start(mock, 0);
-    AWAIT(state.has_failed && strstr(state.trouble, "only a new snapshot") != NULL);
-    cr_assert_eq(admin_source_replica_seek(replica, 100, error), TORC_OK);
+    AWAIT(state.has_failed && strstr(state.trouble.text, "only a new snapshot") != NULL);
+    cr_assert_eq(admin_source_replica_seek(replica, 100, &error), TORC_OK);
     expect_command(114);
 }
 
@@ -199,7 +201,8 @@ Test(replica, a_snapshot_is_tried_three_times)
     mock_on(mock, "PSYNC", MOCK_HANGS_UP, FULL "$5\r\nRED");
     start(mock, 0);
     AWAIT(state.has_failed);
-    cr_assert(state.spool_id == 0 && strstr(state.trouble, "client-output-buffer-limit") != NULL);
+    cr_assert(state.spool_id == 0 &&
+              strstr(state.trouble.text, "client-output-buffer-limit") != NULL);
     cr_assert_eq(mock_count(mock, "PSYNC"), 3);
 }
 

@@ -13,7 +13,8 @@
 
 enum { START = 1000, SIZE_MAX_SMALL = 16 * 200 };
 
-static char dir[SCRATCH_PATH_SIZE], error[ADMIN_SOURCE_ERROR_SIZE];
+static char dir[SCRATCH_PATH_SIZE];
+static struct admin_text error;
 static struct admin_source_spool *spool;
 
 static void setup(void)
@@ -35,15 +36,15 @@ static enum torc_status reopen(void)
     if (spool != NULL)
         admin_source_spool_close(spool, false);
     spool = NULL;
-    return admin_source_spool_open(dir, SIZE_MAX_SMALL, error, &spool);
+    return admin_source_spool_open(dir, SIZE_MAX_SMALL, &error, &spool);
 }
 
 static bool snapshot_write(void)
 {
     const struct admin_source_position position = {ID_A, START};
-    return admin_source_spool_begin(spool, error) &&
-           admin_source_spool_add_snapshot(spool, base_bytes_text("REDIS"), error) &&
-           admin_source_spool_commit(spool, &position, 3, error);
+    return admin_source_spool_begin(spool, &error) &&
+           admin_source_spool_add_snapshot(spool, base_bytes_text("REDIS"), &error) &&
+           admin_source_spool_commit(spool, &position, 3, &error);
 }
 
 static uint64_t end(void)
@@ -57,14 +58,14 @@ static bool append(size_t size)
     uint8_t bytes[256];
     for (size_t i = 0; i < size; i++)
         bytes[i] = (uint8_t)((end() + i) % 251);
-    return admin_source_spool_append(spool, base_bytes_of(bytes, size), error);
+    return admin_source_spool_append(spool, base_bytes_of(bytes, size), &error);
 }
 
 static enum torc_status read_from(uint64_t offset)
 {
     struct base_bytes piece;
     enum torc_status status;
-    while ((status = admin_source_spool_read(spool, offset, error, &piece)) == TORC_OK &&
+    while ((status = admin_source_spool_read(spool, offset, &error, &piece)) == TORC_OK &&
            piece.size > 0) {
         for (size_t i = 0; i < piece.size; i++)
             cr_assert_eq(piece.data[i], offset++ % 251);
@@ -93,7 +94,7 @@ Test(spool, it_continues_after_a_restart)
     cr_assert(reopen() == TORC_OK && snapshot_write());
     for (size_t i = 1; i < 30; i++)
         cr_assert(append(i));
-    cr_assert(admin_source_spool_set_id(spool, ID_B, error));
+    cr_assert(admin_source_spool_set_id(spool, ID_B, &error));
     struct admin_source_spool_facts before = admin_source_spool_facts(spool);
     cr_assert_eq(reopen(), TORC_OK);
     struct admin_source_spool_facts after = admin_source_spool_facts(spool);
@@ -113,7 +114,7 @@ Test(spool, it_is_bounded)
     cr_assert(reopen() == TORC_OK && snapshot_write());
     while (append(250))
         cr_assert_leq(admin_source_spool_facts(spool).size, SIZE_MAX_SMALL);
-    cr_assert(strstr(error, "--spool-size-max") != NULL);
+    cr_assert(strstr(error.text, "--spool-size-max") != NULL);
     cr_assert(reopen() == TORC_OK && read_from(START) == TORC_OK);
     admin_source_spool_drop_snapshot(spool);
     for (int i = 0; i < 30; i++) {
@@ -144,7 +145,7 @@ Test(spool, damage_is_found)
     byte_change("spool-stream-00000000000000001000", 100);
     cr_assert(read_from(START) == TORC_DAMAGED && read_from(START + 250) == TORC_OK);
     byte_change("spool-head", 17);
-    cr_assert(reopen() == TORC_DAMAGED && strstr(error, "spool-head") != NULL);
+    cr_assert(reopen() == TORC_DAMAGED && strstr(error.text, "spool-head") != NULL);
 }
 
 /* A snapshot without a head is of no use. Files of others stay. */
@@ -155,7 +156,7 @@ Test(spool, it_is_locked_and_removes_only_its_own_files)
     scratch_write(dir, "spool-snapshot.rdb", "half");
     cr_assert(reopen() == TORC_OK && admin_source_spool_facts(spool).id == 0);
     cr_assert_eq(file_open("spool-snapshot.rdb"), -1);
-    cr_assert_eq(admin_source_spool_open(dir, 0, error, &second), TORC_LOCKED);
+    cr_assert_eq(admin_source_spool_open(dir, 0, &error, &second), TORC_LOCKED);
     cr_assert(snapshot_write() && append(1));
     admin_source_spool_close(spool, true);
     spool = NULL;
@@ -171,7 +172,7 @@ static void write_for_ever(int report_fd)
     for (size_t i = 0; works; i++) {
         admin_source_spool_release(spool, end() - 300);
         works = append(1 + i * 37 % 250) &&
-                admin_source_spool_set_id(spool, i % 8 < 4 ? ID_A : ID_B, error);
+                admin_source_spool_set_id(spool, i % 8 < 4 ? ID_A : ID_B, &error);
         uint64_t synced = end();
         works = works && write(report_fd, &synced, sizeof(synced)) == sizeof(synced);
     }
@@ -197,7 +198,7 @@ Test(spool, it_survives_kills)
         while (read(fds[0], &synced, sizeof(synced)) > 0)
             continue;
         close(fds[0]);
-        cr_assert(reopen() == TORC_OK && end() >= synced, "%s", error);
+        cr_assert(reopen() == TORC_OK && end() >= synced, "%s", error.text);
         struct admin_source_spool_facts facts = admin_source_spool_facts(spool);
         cr_assert(facts.id == 0 || read_from(facts.first_offset) == TORC_OK);
         admin_source_spool_close(spool, false);

@@ -31,7 +31,8 @@ TestSuite(topology, .init = setup);
 static void expect_refusal(const char *text)
 {
     cr_assert_not(admin_source_topology_check(&topology));
-    cr_assert(admin_source_text_has(base_bytes_text(topology.error), text), "%s", topology.error);
+    cr_assert(admin_source_text_has(base_bytes_text(topology.error.text), text), "%s",
+              topology.error.text);
 }
 
 /* The primary no longer lists a replica that was promoted between two checks. */

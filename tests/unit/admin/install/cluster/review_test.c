@@ -35,20 +35,21 @@ Test(admin_review, an_unusable_certificate_gets_into_no_invite)
 Test(admin_review, another_ca_and_lost_names_lock_clients_out)
 {
     const struct admin_review_hosts hosts = {(const char *[]){"a", "b", "c"}, 3};
-    char harm[ADMIN_REVIEW_TEXT_SIZE] = "";
+    struct admin_text harm = {""};
     profile_begin();
     craft((struct craft){.name = "root"});
     craft((struct craft){.name = "more", .issuer = "root", .hosts = "DNS:a,DNS:b"});
     craft((struct craft){.name = "fewer", .issuer = "root", .hosts = "DNS:a"});
     struct tls_context *own = craft_load("prod/tls"), *more = craft_load("more");
     struct tls_context *fewer = craft_load("fewer");
-    admin_review_lockouts(fewer, more, hosts, false, harm);
-    cr_assert_str_empty(harm);
-    admin_review_lockouts(more, fewer, hosts, false, harm);
-    cr_assert(strstr(harm, "dial b will") != NULL && strstr(harm, "another CA") == NULL);
-    harm[0] = '\0';
-    admin_review_lockouts(more, own, hosts, false, harm);
-    cr_assert(strstr(harm, "former CA (/CN=root)") != NULL && strstr(harm, "dial") == NULL);
+    admin_review_lockouts(fewer, more, hosts, false, &harm);
+    cr_assert_str_empty(harm.text);
+    admin_review_lockouts(more, fewer, hosts, false, &harm);
+    cr_assert(strstr(harm.text, "dial b will") != NULL && strstr(harm.text, "another CA") == NULL);
+    harm.text[0] = '\0';
+    admin_review_lockouts(more, own, hosts, false, &harm);
+    cr_assert(strstr(harm.text, "former CA (/CN=root)") != NULL &&
+              strstr(harm.text, "dial") == NULL);
     tls_context_free(own);
     tls_context_free(more);
     tls_context_free(fewer);

@@ -28,12 +28,13 @@ static void tear_down(void)
 /* If a program is missing, the error names it, and no process is left. */
 TEST_BODY(process, a_missing_program_is_named, set_up, tear_down)
 {
-    char log[SCRATCH_PATH_SIZE + 16], error[256];
+    char log[SCRATCH_PATH_SIZE + 16];
+    struct admin_text error;
     char *argv[] = {"/nowhere/torc-shard", NULL};
     snprintf(log, sizeof(log), "%s/s1.log", dir);
-    cr_assert_eq(admin_process_start(argv, log, error, sizeof(error)).pid, 0);
-    cr_assert_not_null(strstr(error, "/nowhere/torc-shard"));
-    cr_assert_not_null(strstr(error, "No such file"));
+    cr_assert_eq(admin_process_start(argv, log, &error).pid, 0);
+    cr_assert_not_null(strstr(error.text, "/nowhere/torc-shard"));
+    cr_assert_not_null(strstr(error.text, "No such file"));
 }
 
 /* The tail of a log consists of its last lines, each of them whole. */

@@ -28,7 +28,7 @@ enum admin_follow_outcome admin_follow_site_commit(struct admin_follow_site *sit
                                                    const struct admin_follow_position *next)
 {
     if (resp.size > 0 && memchr(resp.data, 'D', resp.size) != NULL) {
-        snprintf(site->trouble, sizeof(site->trouble), "%s", refusal);
+        snprintf(site->trouble.text, sizeof(site->trouble.text), "%s", refusal);
         site->limit = limit;
         return ADMIN_FOLLOW_REFUSED;
     }
@@ -75,7 +75,7 @@ static const char *apply(const char *stream)
     }
     admin_applier_fini(&applier);
     spool_remove();
-    return outcome == ADMIN_FOLLOW_STOPPED ? site.trouble : "";
+    return outcome == ADMIN_FOLLOW_STOPPED ? site.trouble.text : "";
 }
 
 Test(applier, each_write_counts_once_if_all_answers_are_lost)

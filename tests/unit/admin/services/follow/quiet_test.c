@@ -34,13 +34,14 @@ TestSuite(quiet, .init = setup, .fini = teardown);
 
 static void expect_error(const char *text)
 {
-    cr_assert(admin_source_text_has(base_bytes_text(quiet.error), text), "%s", quiet.error);
+    cr_assert(admin_source_text_has(base_bytes_text(quiet.error.text), text), "%s",
+              quiet.error.text);
 }
 
 /* The second save leaves the count of changes as it was. */
 Test(quiet, a_save_is_no_write_and_hides_none)
 {
-    cr_assert(admin_quiet_begin(&quiet, mock_source(primary)), "%s", quiet.error);
+    cr_assert(admin_quiet_begin(&quiet, mock_source(primary)), "%s", quiet.error.text);
     primary_show(CHANGES(0) SAVES_SETS(1, 5) "expired_keys:9\nmaster_replid:" ID_B "\n");
     cr_assert(admin_quiet_holds(&quiet));
     primary_show(CHANGES(0) SAVES_SETS(2, 6));
@@ -71,7 +72,7 @@ Test(quiet, the_primary_of_a_replica_counts)
                  "role:slave\nmaster_host:127.0.0.1\nmaster_port:%u\nmaster_replid:" ID_A
                  "\nmaster_repl_offset:70\n",
                  mock_source(primary)->port);
-    cr_assert(admin_quiet_begin(&quiet, mock_source(replica)), "%s", quiet.error);
+    cr_assert(admin_quiet_begin(&quiet, mock_source(replica)), "%s", quiet.error.text);
     primary_show(CHANGES(6) SAVES_SETS(0, 6));
     cr_assert_not(admin_quiet_holds(&quiet));
     expect_error("still being written");

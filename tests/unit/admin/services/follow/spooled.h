@@ -20,7 +20,8 @@ static struct admin_source_replica *replica;
 /* Returns when the spool has all of the stream. */
 static inline void spool(const char *stream)
 {
-    static char error[ADMIN_SOURCE_ERROR_SIZE], reply[4096];
+    static struct admin_text error;
+    static char reply[4096];
     static struct admin_source_state state;
     struct mock *mock = mock_start();
     snprintf(reply, sizeof(reply), "+FULLRESYNC " ID_A " 100\r\n$5\r\nREDIS%s", stream);
@@ -28,11 +29,11 @@ static inline void spool(const char *stream)
     mock_on(mock, "PSYNC ?", MOCK_WHOLE, reply);
     const struct admin_source_replica_config config = {mock_source(mock), scratch_make(spool_dir),
                                                        0};
-    cr_assert_eq(admin_source_replica_open(&config, error, &replica), TORC_OK, "%s", error);
+    cr_assert_eq(admin_source_replica_open(&config, &error, &replica), TORC_OK, "%s", error.text);
     admin_source_replica_start(replica);
     for (uint64_t end_ms = admin_now_ms() + 30000;
          state.synced_offset < SNAPSHOT_OFFSET + strlen(stream); admin_wait_delay(2)) {
-        cr_assert_lt(admin_now_ms(), end_ms, "%s", state.trouble);
+        cr_assert_lt(admin_now_ms(), end_ms, "%s", state.trouble.text);
         admin_source_replica_state(replica, &state);
     }
 }

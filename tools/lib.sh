@@ -112,6 +112,7 @@ install_kubernetes() {
     install_packages runc containernetworking-plugins iptables conntrack xfsprogs
     unpack_from_debian containerd tools/build/unpacked-containerd "the tests on real kubelets will be skipped without containerd"
     get_from_conda tools/build/unpacked-kubernetes/bin/kubelet kubernetes 1.34 "No test runs on"
+    get_from_conda tools/build/unpacked-helm3/bin/helm kubernetes-helm 3.19 "Rollbacks are not tested with"
     get_from_conda tools/build/unpacked-etcd/bin/etcd etcd 3.4 "The tests on real kubelets need"
     get_from_conda tools/build/unpacked-coredns/bin/coredns coredns 1.8 "The tests on real kubelets need"
 }

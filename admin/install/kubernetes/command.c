@@ -137,6 +137,12 @@ int admin_kubernetes_main(int argc, char **argv)
             "--names", "NAMES",
             "names or IP addresses by which clients reach the routers, with commas between",
             &round.names),
+        {"--history-size", ADMIN_OPTION_SIZE, "SIZE",
+         "make the claim NAME-history with this size, unless it exists", &round.history_size, 1,
+         INT64_MAX},
+        ADMIN_TEXT_OPTION("--history-class", "CLASS",
+                          "the storage class of that claim (the default class)",
+                          &round.history_class),
         ADMIN_TEXT_OPTION("--work-dir", "DIR", "gets a copy of the keys, so keep it in memory",
                           &work_dir),
         ADMIN_TEXT_OPTION(

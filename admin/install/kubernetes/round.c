@@ -79,6 +79,25 @@ static int scale(const struct admin_kube_round *round, uint32_t replicas)
     return admin_kube_patch(scale_of(round), ADMIN_JSON("spec", ADMIN_JSON("replicas", replicas)));
 }
 
+/* The claim must outlive each revision of the release, so Helm must not own it (docs/understand/deployment.md). */
+static int make_history_claim(const struct admin_kube_round *round)
+{
+    const struct admin_kube_object claim =
+        admin_kube_object(ADMIN_KUBE_CLAIM, "%s-history", round->name);
+    json_t *present = NULL;
+    const int code = admin_kube_get(claim, &present);
+    if (code != 0 || present != NULL) {
+        json_decref(present);
+        return code;
+    }
+    say(round, "Making the claim %s.", claim.name);
+    json_t *spec = ADMIN_JSON("accessModes", json_pack("[s]", "ReadWriteOnce"), "resources",
+                              ADMIN_JSON("requests", ADMIN_JSON("storage", round->history_size)));
+    if (round->history_class != NULL)
+        ADMIN_JSON_SET(spec, "storageClassName", round->history_class);
+    return admin_kube_create(claim, round->name, ADMIN_JSON("spec", spec));
+}
+
 /* Kubernetes keeps a deleted claim until its pod has stopped. So if this round dies halfway, the node still answers, and
  * the next round comes here again. */
 static int release(const struct admin_kube_round *round, const struct admin_kube_step *step)
@@ -158,6 +177,9 @@ int admin_kube_round(const struct admin_kube_round *round)
     bool are_missing = false;
     facts.wanted = (uint32_t)round->count;
     int code = admin_kube_open(round->account_dir);
+    /* Only the recorder needs the claim, so a failure must not hold up the other steps. */
+    if (code == 0 && round->history_size != 0)
+        (void)make_history_claim(round);
     if (code == 0)
         code = admin_kube_secrets_fetch(round, &are_missing);
     if (are_missing)

@@ -23,6 +23,8 @@ struct admin_kube_round {
     const char *names; /* The routers' certificate must have these, with commas between. */
     const char *account_dir;
     uint64_t count, port;
+    uint64_t history_size;      /* The size of the claim NAME-history. 0: none is made. */
+    const char *history_class;  /* NULL: the default storage class. */
     char profile[PATH_MAX];     /* A copy of the Secrets, which each round renews. */
     char new_profile[PATH_MAX]; /* `cluster new` makes this directory. */
     char *said; /* The last line of the log: ADMIN_KUBE_SAID_SIZE bytes that all rounds share. */

@@ -85,8 +85,9 @@ history:
   # The time between two restore points, and how long they are kept, or `forever`.
   every: 1s
   keep: 7d
-  # Empty: the archive is on a volume of this size and class, which `helm uninstall` keeps. Or s3://BUCKET/PREFIX.
+  # Empty: the archive is on a volume, which `helm uninstall` keeps. Or s3://BUCKET/PREFIX.
   archive: ""
+  # The size and class with which that volume is made.
   storage: 100Gi
   storageClass: ""
   # For S3: a Secret whose keys become variables, such as AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL.

@@ -154,3 +154,45 @@ securityContext:
 {{- define "torc.archive" -}}
 {{ .Values.history.archive | default "/var/lib/torc/history" }}
 {{- end }}
+
+{{/* Not empty if the recorder stores the history on a volume. */}}
+{{- define "torc.needsClaim" -}}
+{{ if and .Values.history.enabled (not .Values.history.archive) }}true{{ end }}
+{{- end }}
+
+{{/*
+The spec of the history's claim as JSON, if the chart prints that claim. Otherwise the controller makes it.
+
+Helm 3 cannot roll back to an object that exists but is missing from the present revision. So a claim that is never deleted
+must be in no revision, or in all. The chart prints it only in two cases:
+* Helm owns it, as the chart of 0.23 has made it. It then stays in each revision, as it is.
+* `helm template` runs, whose `lookup` does not even give an empty list. A tool may delete what that no longer prints.
+*/}}
+{{- define "torc.printedClaim" -}}
+{{- $live := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-history" (include "torc.name" .)) }}
+{{- $isNeeded := include "torc.needsClaim" . }}
+{{- $size := "" }}
+{{- $class := "" }}
+{{- if eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $live) .Release.Name }}
+  {{- /* `helm --wait` would wait for ever for a claim that has neither a pod nor a volume. */}}
+  {{- if and (or $isNeeded (eq $live.status.phase "Bound")) (not $live.metadata.deletionTimestamp) }}
+    {{- $size = $live.spec.resources.requests.storage }}
+    {{- /* A class cannot be removed. So a revision names it only if the earlier ones do, and not if it is the default. */}}
+    {{- range $live.metadata.managedFields }}
+      {{- if and (ne .manager "kube-controller-manager") (contains "f:storageClassName" (toJson .fieldsV1)) }}
+        {{- $class = $live.spec.storageClassName }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- else if $isNeeded }}
+  {{- if not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "") }}
+    {{- $size = .Values.history.storage }}
+    {{- $class = .Values.history.storageClass }}
+  {{- end }}
+{{- end }}
+{{- with $size }}
+  {{- $spec := dict "accessModes" (list "ReadWriteOnce") "resources" (dict "requests" (dict "storage" .)) }}
+  {{- with $class }}{{ $_ := set $spec "storageClassName" . }}{{ end }}
+  {{- toJson $spec }}
+{{- end }}
+{{- end }}

@@ -2,6 +2,7 @@
 {{- $labels := include "torc.labels" (list . "controller") }}
 {{- $metadata := include "torc.metadata" (list . "-controller" "controller") }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
+{{- $makesClaim := and (include "torc.needsClaim" .) (not (include "torc.printedClaim" .)) }}
 {{- $names := list $name $service (printf "%s.svc" $service) (printf "%s.svc.cluster.local" $service) -}}
 # The controller makes the Secrets, creates the cluster, and keeps it at nodes.count nodes. Helm does not own the
 # Secrets, so no upgrade changes them and no uninstall deletes them.
@@ -26,6 +27,10 @@ rules:
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-tls], verbs: [patch]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-cluster, {{ $name }}-first-map], verbs: [get]}
   - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ $name }}-node], verbs: [get, patch]}
+  {{- if $makesClaim }}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [create]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: [{{ $name }}-history], verbs: [get]}
+  {{- end }}
   # For nodes that have left the cluster. Their names depend on the size that the cluster had before.
   - {apiGroups: [""], resources: [persistentvolumeclaims, pods], verbs: [delete]}
 ---
@@ -62,6 +67,12 @@ spec:
             - --hosts={{ $name }}-node-#.{{ $name }}-nodes.{{ .Release.Namespace }}.svc
             - {{ printf "--names=%s" (concat $names (.Values.tls.names | default list) | join ",") | quote }}
             - --work-dir=/state
+            {{- if $makesClaim }}
+            - --history-size={{ include "torc.bytes" .Values.history.storage }}
+            {{- with .Values.history.storageClass }}
+            - {{ printf "--history-class=%s" . | quote }}
+            {{- end }}
+            {{- end }}
           # The pod is ready once the cluster has the wanted size, so `helm --wait` waits for that.
           readinessProbe:
             exec: {command: [test, -e, /state/ready]}

@@ -1,29 +1,11 @@
 {{- $name := include "torc.name" . }}
 {{- $labels := include "torc.labels" (list . "recorder") }}
 {{- $history := .Values.history }}
-{{- $class := $history.storageClass | default "" }}
-{{- $size := $history.storage }}
-{{- $hasClaim := and $history.enabled (not $history.archive) }}
-{{- /*
-Helm 3 cannot roll back to an object that exists but is missing from the present release. So an unused claim stays in
-the release, as it is. Its annotation tells a class that was chosen from one that Kubernetes has filled in.
-*/}}
-{{- with and (not $hasClaim) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-history" $name)) }}
-  {{- $hasClaim = and (hasKey .metadata.annotations "torc/storage-class") (eq .status.phase "Bound") (not .metadata.deletionTimestamp) }}
-  {{- $class = get .metadata.annotations "torc/storage-class" }}
-  {{- $size = .spec.resources.requests.storage }}
-{{- end }}
-{{- if $hasClaim }}
+{{- with include "torc.printedClaim" . }}
 apiVersion: v1
 kind: PersistentVolumeClaim
-{{ include "torc.metadata" (list . "-history" "recorder" (dict "helm.sh/resource-policy" "keep" "torc/storage-class" $class)) }}
-spec:
-  accessModes: [ReadWriteOnce]
-  {{- with $class }}
-  storageClassName: {{ quote . }}
-  {{- end }}
-  resources:
-    requests: {storage: {{ $size }}}
+{{ include "torc.metadata" (list $ "-history" "recorder" (dict "helm.sh/resource-policy" "keep")) }}
+spec: {{ . }}
 ---
 {{- end }}
 {{- if $history.enabled }}

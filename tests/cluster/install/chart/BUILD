@@ -10,6 +10,7 @@ torc_python_test(
 # Applies the manifests and the chart to a real API server, and rolls back.
 torc_python_test(
     name = "applying_test",
+    size = "large",
     script = "applying.py",
     data = [
         "//docs:packaged",

@@ -211,8 +211,7 @@ class Chart(unittest.TestCase):
         self.assertFalse([name for name in objects if name.startswith("Secret/")])
         self.assertEqual({name: item["metadata"]["annotations"] for name, item in objects.items()
                           if "annotations" in item["metadata"]},
-                         {"PersistentVolumeClaim/torc-history": {"helm.sh/resource-policy": "keep",
-                                                                 "torc/storage-class": ""}})
+                         {"PersistentVolumeClaim/torc-history": {"helm.sh/resource-policy": "keep"}})
         self.assertNotIn("persistentVolumeClaimRetentionPolicy", objects["StatefulSet/torc-node"]["spec"])
 
     def test_the_controller_knows_the_nodes_by_the_names_that_they_advertise(self):

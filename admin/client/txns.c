@@ -98,6 +98,8 @@ static void add_part(const struct join *join, uint32_t shard, const Torc__Wire__
     json_t *txn = txn_of(join, id_text(status->id).text, status);
     json_t *locks = json_array(), *blocked = json_null();
     json_object_set(join->ids, id_text(status->attempt).text, json_object_get(txn, "id"));
+    if (strcmp(status->state, "round") == 0)
+        ADMIN_JSON_SET(txn, "state", "round");
     for (size_t i = 0; i < status->n_locks; i++)
         json_array_append_new(locks, lock_json(status->locks[i]));
     if (status->blocked != NULL) {

@@ -82,7 +82,8 @@ static int conclude(const struct findings *findings)
     "    age_ms        the longest that a present leader has coordinated it, or a lock is held\n"  \
     "    state         voting, retrying, aborting, precommit, committing, committed; unknown:\n"   \
     "                  the coordinator does not answer, or does not have it any more;\n"           \
-    "                  long: a router is committing it in parts\n"                                 \
+    "                  long: a router is committing it in parts;\n"                                \
+    "                  round: the writes of several clients, which the coordinator orders\n"       \
     "    coordinator   the shard that decides; 0 for a long transaction\n"                         \
     "    retries       attempts that gave way to older transactions, or met a busy shard\n"        \
     "    participants  its shards\n"                                                               \
@@ -91,8 +92,8 @@ static int conclude(const struct findings *findings)
     "    waits_for     ids of transactions that it waits for, one for each waiting part\n"         \
     "    blocks        ids of transactions that wait for it\n"                                     \
     "    parts[]       shard, state (waiting, preparing, prepared, precommitted, committing,\n"    \
-    "                  aborting, staging), holds (false: it only wants its locks), held_ms,\n"     \
-    "                  lock_count, and:\n"                                                         \
+    "                  aborting, staging, round), holds (false: it only wants its locks),\n"       \
+    "                  held_ms, lock_count, and:\n"                                                \
     "      locks[]     only with `show`: key (with \\xNN), cut, mode (read, write)\n"              \
     "      blocked     null, or the lock that it waits for, with `by`: an id\n"                    \
     "  missing[]       shard, why: its transactions may be missing\n"

@@ -117,7 +117,9 @@ static void add_part(struct txns_message *all, const struct txn_part_view *view,
     }
     size_t place = all->message.n_parts++;
     Torc__Wire__TxnStatus *status = all->part_pointers[place] = &all->parts[place];
-    *status = status_of(&view->attempt, &view->hold->age, view->state);
+    /* No coordinator lists a round, so only its parts can say what it is. */
+    *status = status_of(&view->attempt, &view->hold->age,
+                        txn_attempt_is_round(&view->attempt) ? "round" : view->state);
     status->holds = view->holds;
     status->lock_count = view->hold->count;
     if (view->holds && stamp > view->hold->since)

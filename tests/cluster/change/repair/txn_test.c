@@ -64,57 +64,44 @@ static void locks_hold_a_move_up(unsigned locked_key)
     SHELL_SAYS(shell_admin(3, "txn show %s", id), "shard 1: prepared");
 }
 
-/* Starts a pipeline that outlasts a `txn list`. With several of them the other shard mostly has a lock. */
-static void transactions_send(struct redis_peer *client, unsigned coordinating, unsigned other,
-                              size_t writer)
+/* One client writes, since the writes of four would go in rounds, which shard 1 orders. A coordinator logs nothing
+ * before it has the votes. So a leader that has just lost its majority still has shard 1 lock a key, and then cannot
+ * decide. The other nodes are first only stopped, so that the leader notices that only after its election timeout. */
+static void kill_while_locked(struct cluster *cluster, unsigned first, unsigned second)
 {
-    char command[96];
-    for (size_t i = writer * 1000; i < writer * 1000 + 25; i++) {
-        snprintf(command, sizeof(command),
-                 "MULTI\r\nPING\r\nMSET {k%u}%zu a {k%u}%zu b\r\nEXEC\r\n", coordinating, i, other,
-                 i);
-        redis_send(client, base_bytes_text(command));
-    }
-}
-
-/* Ends the majority of shard 3 at a moment when shard 1 holds a lock for it. The nodes are first only
- * stopped, so that the test can try again. Each try sends further transactions, or they could run out. */
-static void kill_while_locked(struct cluster *cluster, struct redis_peer writers[4], unsigned first,
-                              unsigned second)
-{
-    pid_t pids[] = {cluster_process(cluster, "s4").pid, cluster_process(cluster, "s5").pid};
-    for (bool is_locked = false; !is_locked;) {
-        for (size_t i = 0; i < 4; i++)
-            transactions_send(&writers[i], second, first, i);
-        if (strstr(shell_admin(SHELL_ANY, "txn list"), "1,3") == NULL)
-            continue;
-        CLUSTER_CHECK(kill(pids[0], SIGSTOP) == 0 && kill(pids[1], SIGSTOP) == 0);
-        is_locked = strstr(shell_admin(SHELL_ANY, "txn list"), "unknown") != NULL;
-        int next = is_locked ? SIGKILL : SIGCONT;
-        CLUSTER_CHECK(kill(pids[0], next) == 0 && kill(pids[1], next) == 0);
-    }
+    static struct redis_peer writer = {.fd = -1};
+    char command[64];
+    snprintf(command, sizeof(command), "MSET {k%u}0 a {k%u}0 b\r\n", second, first);
+    shell_admin(0, "leader transfer 3 3");
+    redis_dial(&writer, cluster->port);
+    /* The router learns both leaders. */
+    redis_send(&writer, base_bytes_text(command));
+    CLUSTER_CHECK(base_bytes_equal(redis_reply(&writer), base_bytes_text("+OK\r\n")));
+    shell_await("txn list", "no transaction");
+    cluster_signal(cluster, "s4", SIGSTOP);
+    cluster_signal(cluster, "s5", SIGSTOP);
+    redis_send(&writer, base_bytes_text(command));
+    shell_await("txn list", "unknown");
+    cluster_signal(cluster, "s4", SIGKILL);
+    cluster_signal(cluster, "s5", SIGKILL);
+    close(writer.fd);
 }
 
 int main(void)
 {
-    static struct redis_peer client = {.fd = -1}, reader = {.fd = -1}, writers[4];
+    static struct redis_peer client = {.fd = -1}, reader = {.fd = -1};
     struct cluster cluster;
     char command[64];
-    cluster_start(&cluster,
-                  &(struct cluster_options){.nodes = 5, .sets = {"request_timeout_ms=50000"}});
+    cluster_start(&cluster, &(struct cluster_options){
+                                .nodes = 5,
+                                .sets = {"request_timeout_ms=50000", "election_timeout_ms=1000"}});
     shell_aim("--dir", cluster.dir);
     SHELL_SAYS(shell_admin(0, "txn list"), "no transaction");
     SHELL_SAYS(shell_admin(1, "txn show 0123456789abcdef"), "is not under way");
     SHELL_SAYS(shell_admin(2, "txn show 12"), "hexadecimal");
     unsigned first = key_of(1), second = key_of(3);
     uint64_t began_ms = cluster_now_ms();
-    for (size_t i = 0; i < 4; i++) {
-        writers[i].fd = -1;
-        redis_dial(&writers[i], cluster.port);
-    }
-    kill_while_locked(&cluster, writers, first, second);
-    for (size_t i = 0; i < 4; i++)
-        close(writers[i].fd);
+    kill_while_locked(&cluster, first, second);
     locks_hold_a_move_up(first);
     snprintf(command, sizeof(command), "MSETNX k%u a k%u b\r\n", first, second);
     redis_dial(&client, cluster.port);

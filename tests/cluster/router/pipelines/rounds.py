@@ -83,6 +83,7 @@ def loaded(cluster, keys):
 def outlast_their_routers(cluster):
     """The shards end the rounds of a router that dies or stalls, and the clients of other routers get no error."""
     with loaded(cluster, begin(cluster).values()) as load:
+        wait_until(lambda: '"state":"round"' in cluster.admin("txn", "list", "--json")[1], "`txn list` shows a round")
         for _ in range(2):
             cluster.stop(201)
             load.goes_on()

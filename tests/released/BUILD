@@ -1,28 +1,41 @@
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("@rules_cc//cc:defs.bzl", "cc_binary")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 
 # Each format version has one archive.
 ARCHIVES = glob(["*.tar.xz"])
 
-# Several parts, so that the other tests do not end minutes before this one.
-PARTS = 5
+cc_binary(
+    name = "released",
+    testonly = True,
+    srcs = ["released_test.c"],
+    deps = [
+        "//lib/base",
+        "//shard/store/driver:directory",
+        "//tests/cluster/change/repair:support",
+        "//tests/cluster/lib:cluster",
+        "//tests/lib:long",
+    ],
+)
 
+# A target for each archive, so that the other tests do not end minutes before these.
 [
-    torc_cluster_test(
-        name = "released_%d_test" % (part + 1),
+    sh_test(
+        name = archive.replace(".tar.xz", "_test"),
         size = "enormous",
-        srcs = ["released_test.c"],
-        args = ["$(location %s)" % file for file in ["released.py"] + ARCHIVES[part::PARTS]],
-        data = [
+        srcs = [":released"],
+        args = [
+            "$(location released.py)",
+            "$(location %s)" % archive,
+        ],
+        data = CLUSTER_BINARIES + [
+            archive,
             "released.py",
             ":backups",
-        ] + ARCHIVES[part::PARTS],
-        deps = [
-            "//shard/store/driver:directory",
-            "//tests/cluster/change/repair:support",
-            "//tests/lib:long",
+            "//tests/released/replay:files",
         ],
+        tags = ["process"],
     )
-    for part in range(PARTS)
+    for archive in ARCHIVES
 ]
 
 filegroup(

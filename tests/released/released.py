@@ -237,7 +237,7 @@ class OldCluster:
 
     def launch(self, name: str, program: str, settings: dict[str, object]) -> None:
         file = self.folder / f"{name}.yaml"
-        file.write_text(json.dumps({"cluster": self.file["cluster"], **settings}))
+        file.write_text(json.dumps({"cluster": self.file["cluster"], "memory": "512MiB", **settings}))
         with open(self.folder / f"{name}.log", "a") as log:
             self.processes[name] = subprocess.Popen([program, "--config", file], stdout=log, stderr=log)
 

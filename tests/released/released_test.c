@@ -49,11 +49,25 @@ static void unpack(struct released *released, const char *script_path, const cha
     char *end;
     *released = (struct released){.script = script_path, .archive = archive};
     script(released, "port", "");
-    struct cluster_options options = {.port = (uint16_t)strtoul(output, &end, 10),
-                                      .keep_level = true};
+    struct cluster_options options = {
+        .port = (uint16_t)strtoul(output, &end, 10), .keep_level = true, .sets = {"memory=512MiB"}};
     CLUSTER_CHECK(options.port != 0 && *end == '\n');
     cluster_prepare(&released->cluster, &options);
     script(released, "unpack", released->cluster.dir);
+}
+
+/* The logs must give the results that the archive's release had (README.md). */
+static void replay(const struct released *released)
+{
+    const char *argv[] = {"/usr/bin/python3",
+                          "tests/released/replay/replay_test.py",
+                          "--unpacked",
+                          released->cluster.dir,
+                          "tests/released/replay/replay",
+                          released->archive,
+                          NULL};
+    if (cluster_program(output, sizeof(output), argv) != 0)
+        cluster_fail("the replay of %s:\n%s", released->archive, output);
 }
 
 static void check(const struct released *released)
@@ -260,6 +274,8 @@ static uint32_t open_archive(const char *script_path, const char *archive, uint3
 {
     static struct released released;
     unpack(&released, script_path, archive);
+    if (turn == 0)
+        replay(&released);
     uint32_t level = level_of(&released);
     const char *way = ways[(level + turn) % WAY_COUNT];
     printf("%s, level %u: %s\n", archive, level,

@@ -18,6 +18,17 @@ cc_binary(
     ],
 )
 
+filegroup(
+    name = "files",
+    testonly = True,
+    srcs = glob(["*.txt"]) + [
+        "replay_test.py",
+        ":replay",
+    ],
+    visibility = ["//tests/released:__pkg__"],
+)
+
+# Most of its time goes into unpacking. So in CI the tests of //tests/released replay each archive that they have unpacked.
 sh_test(
     name = "replay_test",
     size = "large",
@@ -26,13 +37,14 @@ sh_test(
         "$(location :replay)",
         "$(locations //tests/released:archives)",
     ],
-    data = glob(["*.txt"]) + [
+    data = [
+        ":files",
         ":replay",
         "//tests/released:archives",
         "//tests/released:released.py",
     ],
     tags = [
         "harness",
-        "slow",
+        "long",
     ],
 )

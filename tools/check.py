@@ -7,6 +7,7 @@ rule a sample that it must refuse.
 """
 
 import fnmatch
+import functools
 import os
 import re
 import shutil
@@ -89,6 +90,7 @@ def lines_of(text: str) -> Iterable[tuple[int, str]]:
     return enumerate(text.splitlines(), start=1)
 
 
+@functools.cache  # Many rules read the same files.
 def code_only(text: str) -> str:
     """Returns C source without comments and literals. Line numbers stay the same."""
 
@@ -211,6 +213,12 @@ def rule_planted_bugs(tree: Tree) -> Iterator[str]:
     for path, text in tree.items():
         if is_c(path) and not path.startswith("tests/") and os.path.basename(path) != "mutant.h":
             yield from planted.findings(path, code_only(text))
+
+
+def rule_switches(tree: Tree) -> Iterator[str]:
+    """The build with planted bugs compiles exactly those files again that have a switch."""
+    sources = {path: code_only(text) for path, text in tree.items() if is_c(path)}
+    return planted.list_findings(sources, tree.get(planted.LIST, ""))
 
 
 def rule_parity(tree: Tree) -> Iterator[str]:

@@ -1,4 +1,5 @@
-"""Finds code in the product that exists only for a planted bug. The house rule `planted-bugs` uses it.
+"""Finds code in the product that exists only for a planted bug.
+The house rules `planted-bugs` and `switches` use it.
 
 In the product each switch is false. So this module takes the condition around a switch, and works out whether
 that condition, or a part of it, is constant then. Code that a constant condition keeps from running is there for the
@@ -10,6 +11,9 @@ from collections.abc import Iterator
 
 SWITCH = "<switch>"
 TOKEN = re.compile(r"(?:TORC|PAXOS)_MUTANT\(\w+\)|\w+|&&|\|\||[=!<>]=|->|[^\s\"]")
+LIST = "tests/sim/planted/switches.bzl"
+SWITCH_WORDS = "TORC_MUTANT PAXOS_MUTANT TORC_MUTANTS TORC_ONLY_IF PAXOS_ONLY_IF torc_mutant paxos_mutant".split()
+INLINE_FUNCTION = re.compile(r"^static inline [^(]*?(\w+)\(.*?^}", re.M | re.S)
 CONDITION_ENDS = {";", "{", "}", ",", "=", "?", ":", "return", "else"}
 DEPTH = {"(": 1, "[": 1, ")": -1, "]": -1}
 
@@ -113,3 +117,23 @@ def findings(path: str, code: str) -> Iterator[str]:
         except Refused as reason:
             line = code.count("\n", 0, match.start()) + 1
             yield f"{path}:{line}: {reason}; loosen a condition of the product, or move the bug to tests/sim/planted"
+
+
+def files_with_switches(sources: dict[str, str]) -> set[str]:
+    """Returns the C files whose object TORC_MUTANTS changes. `sources` has all C without comments and literals."""
+    words = {path: set(re.findall(r"\w+", code)) for path, code in sources.items()}
+    inline = [
+        (match[1], set(re.findall(r"\w+", match[0])))
+        for path, code in sources.items() if path.endswith(".h") for match in INLINE_FUNCTION.finditer(code)
+    ]
+    switches = set(SWITCH_WORDS)
+    while more := {name for name, used in inline if used & switches} - switches:
+        switches |= more
+    return {path for path in sources if path.endswith(".c") and words[path] & switches}
+
+
+def list_findings(sources: dict[str, str], text: str) -> Iterator[str]:
+    """Compares the text of LIST with the files that have switches."""
+    listed, found = set(re.findall(r'"(\S+\.c)",', text)), files_with_switches(sources)
+    yield from (f"{path}:1: has the switch of a planted bug; add it to {LIST}" for path in sorted(found - listed))
+    yield from (f"{LIST}:1: {path} has no switch; remove it" for path in sorted(listed - found))

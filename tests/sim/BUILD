@@ -325,7 +325,7 @@ cc_binary(
 )
 
 # The same program with planted bugs: TORC_MUTANT=NAME in the environment switches one on.
-cc_binary(
+cc_library(
     name = "planted_program",
     testonly = True,
     srcs = ["main.c"],
@@ -339,7 +339,7 @@ cc_binary(
 mutants_binary(
     name = "sim_planted",
     testonly = True,
-    binary = ":planted_program",
+    main = ":planted_program",
 )
 
 sh_test(
@@ -731,7 +731,7 @@ sh_test(
 ]
 
 # Runs planted bugs, and says which checker notices each: ./dev sim --mutants. Only its test build has the bugs.
-cc_binary(
+cc_library(
     name = "mutants_program",
     testonly = True,
     srcs = [
@@ -753,7 +753,7 @@ cc_binary(
 mutants_binary(
     name = "mutants",
     testonly = True,
-    binary = ":mutants_program",
+    main = ":mutants_program",
     visibility = [
         "//tests/sim/planted:__pkg__",
         "//tests/rules/purity:__pkg__",

@@ -216,6 +216,14 @@ SAMPLES = {
             {"a/b/d/x.h": '#include "a/c/y.h"\n', "a/c/y.h": '#include "a/b/e/z.h"\n', "a/b/e/z.h": ""},
         ],
     ),
+    "switches": (
+        [{"a/x.c": "TORC_MUTANT(A)", "a/y.c": "/* TORC_MUTANT(A) */", "tests/sim/planted/switches.bzl": '"a/x.c",'}],
+        [
+            {"a/x.c": "PAXOS_MUTANT(A)"},
+            {"a/x.h": "static inline bool is_late(void)\n{\n    return TORC_MUTANT(A);\n}\n", "a/y.c": "is_late()"},
+            {"a/x.c": "", "tests/sim/planted/switches.bzl": '"a/x.c",'},
+        ],
+    ),
     "planted-bugs": (
         [
             {"a/x.c": function("f", statement)}

@@ -1,4 +1,4 @@
-load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
+load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//tests:defs.bzl", "torc_program_test", "torc_purity_test", "torc_unit_test")
 load("//tests:mutants.bzl", "mutants_binary")
 
@@ -70,7 +70,7 @@ torc_program_test(
     deps = [":world"],
 )
 
-cc_binary(
+cc_library(
     name = "planted_program",
     testonly = True,
     srcs = ["faults_test.c"],
@@ -81,7 +81,7 @@ cc_binary(
 mutants_binary(
     name = "planted",
     testonly = True,
-    binary = ":planted_program",
+    main = ":planted_program",
 )
 
 sh_test(

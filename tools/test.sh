@@ -41,10 +41,11 @@ work=$(mktemp -d)
 tidy_pid=
 asan_pid=
 idle_mark=
+slots=
 clean_up() {
     [[ -z $tidy_pid ]] || kill -- "-$tidy_pid" 2>/dev/null || true
     [[ -z $asan_pid ]] || kill "$asan_pid" 2>/dev/null || true
-    rm -rf "$work" "$idle_mark"
+    rm -rf "$work" "$idle_mark" "$slots"
 }
 trap clean_up EXIT
 # Bazel catches Ctrl-C and exits in the ordinary way, after which the shell would continue with the next tier.
@@ -71,9 +72,9 @@ test_path=
 while read -rd: folder; do
     [[ ! -x $folder/gcc && ! -x $folder/node && ! -x $folder/cmake ]] || test_path+=$folder:
 done <<<"$PATH:"
+path_flag=--test_env=PATH=$test_path/bin:/usr/bin:/usr/local/bin
 # Builds get the same commit as `bazel test` (.bazelrc). Otherwise each tier would link the programs twice.
-bazel_flags=(--noshow_progress --jobs="$(nproc)" --workspace_status_command='tools/commit.sh --for-tests'
-    --test_env=PATH="$test_path/bin:/usr/bin:/usr/local/bin")
+bazel_flags=(--noshow_progress --jobs="$(nproc)" --workspace_status_command='tools/commit.sh --for-tests' "$path_flag")
 if ((long)); then
     bazel_flags+=(--test_timeout=7200 --test_env=TORC_FUZZ_INPUTS=100000000 --test_env=TORC_FUZZ_MS=60000
         --test_env=TORC_DIFFER_COMMANDS=2000000 --test_env=TORC_TEST_LONG=1)
@@ -96,6 +97,9 @@ lighter=-fno-sanitize=null,-fno-sanitize=alignment,-fno-sanitize=pointer-overflo
 # Tests with sanitizers get only idle time while this file exists. The option stays the same, so that Bazel keeps their results.
 idle_mark=$output_base-idle
 sanitizer_flags+=(--run_under="$PWD/tools/idle.sh --if $idle_mark")
+slots=$output_base-slots # For tools/share.sh. Its path stays the same too.
+excluded_tag=            # A tier may set these two.
+tier_flags=()
 
 # in_base NAME COMMAND... -- runs Bazel with an output base for this configuration. `plain` is the
 # ordinary one. So a change of the configuration does not rebuild everything.
@@ -153,6 +157,7 @@ labels_of() {
     ((long)) || expression+=" - $(tagged long)"
     ((long)) || [[ $base == plain ]] || expression+=" - $(tagged slow) - $(tagged repetitions)"
     [[ " $* " == *" quick "* ]] || expression+=" - $(tagged quick)"
+    [[ -z $excluded_tag ]] || expression+=" - $(tagged "$excluded_tag")"
     [[ $1 == quick || $1 == exclusive ]] || expression+=" - $(tagged exclusive)"
     { ((long || !whole_tree)) || [[ $base == plain ]] || unchanged_cores; } >"$work/omitted"
     tests_with "let all = tests(${targets[*]/%/ +} set()) in $expression" | { grep -vxFf "$work/omitted" || true; }
@@ -224,7 +229,8 @@ test_labels() {
     ((long == 0)) || options+=(--long="$(wc -l <"$work/labels")")
     ((stalls == 0)) || [[ $tier != process ]] || stalling=(--run_under="$PWD/tools/stall.py" --nocache_test_results)
     : >"$work/events"
-    in_base "$base" test "${bazel_flags[@]}" "${stalling[@]}" --keep_going --jobs="$jobs" --local_test_jobs="$jobs" \
+    in_base "$base" test "${bazel_flags[@]}" "${stalling[@]}" "${tier_flags[@]}" --keep_going \
+        --jobs="$jobs" --local_test_jobs="$jobs" \
         --build_event_json_file="$work/events" --target_pattern_file="$work/labels" 2>&1 </dev/null |
         tee -i "$work/said" | tools/results.py "${options[@]}" "$results"
 }
@@ -327,7 +333,7 @@ run_build() {
 
 # Starts the quick checks of clang-tidy. They have no deadline, so they get only the time that the tiers leave idle.
 start_tidy() {
-    local options=(--recent)
+    local options=(--recent "$path_flag")
     ((long == 0)) || options=()
     [[ -n $(not_passed checks <<<clang-tidy) ]] || return 0
     # The job records its own result, because the tiers beside it may take hours longer.
@@ -392,7 +398,17 @@ print_long_targets() {
     [[ -z $labels ]] || printf '\nThese tests run only with --long:\n  %s\n' "${labels//$'\n'/$'\n'  }"
 }
 
+# Process tests leave much of the CPUs idle. Harness tests without the tag `timed` have no deadline, so they take that time.
+run_processes_beside_harness() {
+    local excluded_tag=timed
+    local tier_flags=(--run_under="$PWD/tools/share.sh $slots $process_jobs" --test_timeout=1800)
+    mkdir -p "$slots"
+    labels_of plain harness >"$slots/idle"
+    run_tier process plain $((process_jobs + both)) process harness
+}
+
 both=$(nproc)
+process_jobs=6 # They often wait. With more at once on two processors, some miss deadlines.
 open_results
 ((!all || !whole_tree)) || start_checks
 run_build
@@ -408,8 +424,13 @@ if ((every_tier)); then
     # Tests that run alone leave the processors nearly idle. They come first, so that the build with sanitizers gets
     # that time, and does not slow down the later tiers.
     run_tier alone plain 1 exclusive
-    run_tier harness plain "$both" harness
-    run_tier process plain 6 process # They often wait. With more at once on two processors, some miss deadlines.
+    if ((long || stalls || !whole_tree)); then
+        run_tier harness plain "$both" harness
+        run_tier process plain "$process_jobs" process
+    else
+        run_tier harness plain "$both" timed
+        run_processes_beside_harness
+    fi
     ((whole_tree == 0)) || count_tidy
     ((whole_tree == 0)) || finish_asan_build
     ((all == 0)) || run_tier unit-asan asan $((3 * both)) "${unit_tags[@]}"

@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """Runs clang-tidy on the C that is newer than the check: on new files, and on the changed lines of older ones.
 
-    tools/tidy.py [--deep] [--recent] [FILE...]
+    tools/tidy.py [--deep] [--recent] [--test_env=NAME=VALUE] [FILE...]
 
 --deep adds the static analyzer, which takes ten times as long. FILE limits the check to these files,
 and --recent to those that have changed since a commit that has passed it.
+--test_env goes to Bazel, which analyses the whole tree again if that option differs from its previous command.
 The generated headers must be built: `./dev check` and `./dev test --all` do that first.
 """
 
@@ -65,9 +66,11 @@ def new_lines(since: str) -> Lines:
     return changed_lines(output_of("git", "diff", *options, since, "--", "*.c", "*.h")) | listed("--others")
 
 
-def flags_by_file() -> dict[str, list[str]]:
+def flags_by_file(*options: str) -> dict[str, list[str]]:
     """Returns the flags with which Bazel has the compiler read each file, without those for warnings."""
-    query = output_of("bazel", "aquery", "--output=jsonproto", "--noinclude_artifacts", "mnemonic(CppCompile, //...)")
+    query = output_of(
+        "bazel", "aquery", *options, "--output=jsonproto", "--noinclude_artifacts", "mnemonic(CppCompile, //...)"
+    )
     flags: dict[str, list[str]] = {}
     for action in json.loads(query)["actions"]:
         words = action["arguments"]
@@ -105,7 +108,8 @@ def check(source: str, flags: list[str], lines: Lines, config: str) -> str:
 
 def main(arguments: list[str]) -> int:
     os.chdir(os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-    files = [word for word in arguments if word not in ("--deep", "--recent")]
+    for_bazel = [word for word in arguments if word.startswith("--test_env=")]
+    files = [word for word in arguments if word not in ("--deep", "--recent", *for_bazel)]
     if any(word.startswith("-") for word in files):
         print(__doc__)
         return 0 if {"-h", "--help"} & set(files) else 2
@@ -116,7 +120,7 @@ def main(arguments: list[str]) -> int:
     if "--recent" in arguments:
         recent = new_lines(PASSED_COMMIT)
         lines = {path: ranges for path, ranges in lines.items() if path in recent}
-    flags = flags_by_file()
+    flags = flags_by_file(*for_bazel)
     sources = sources_for(lines, flags)
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:

@@ -354,7 +354,10 @@ sh_test(
         ":sim",
         ":sim_planted",
     ],
-    tags = ["harness"],
+    tags = [
+        "harness",
+        "timed",
+    ],
 )
 
 sh_test(
@@ -363,7 +366,10 @@ sh_test(
     srcs = ["known_test.sh"],
     args = ["$(location :sim_planted)"],
     data = [":sim_planted"],
-    tags = ["harness"],
+    tags = [
+        "harness",
+        "timed",
+    ],
 )
 
 sh_test(
@@ -383,6 +389,8 @@ sh_test(
     args = [
         "--seeds",
         "1..200",
+        "--jobs",
+        "2",
     ],
     tags = ["harness"],
 )

@@ -5,6 +5,7 @@ The stand-in for Bazel reads the file "scenario", which lists tests with their t
 So the tests can check how test.sh counts failures that this tree does not have.
 """
 
+import itertools
 import json
 import os
 import re
@@ -16,7 +17,7 @@ import unittest
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..")
 
-FAKE_BAZEL = r"""#!/usr/bin/python3
+FAKE_BAZEL = r"""#!/usr/bin/python3 -IS
 import json, os, re, signal, sys, time
 
 def matches(expression, tests):
@@ -172,6 +173,29 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.last_line(tests, 0, ()), "1 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--all",)), "15 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "21 passed, 0 failed")
+
+    def test_harness_tests_run_once_and_beside_process_tests_unless_they_are_timed(self):
+        tests = {
+            "//a:sim": {"tags": ["harness"], "log": synthesis(10, 10)},
+            "//a:signals": {"tags": ["harness", "timed"], "log": synthesis(100, 100)},
+            "//a:kill": {"tags": ["process"], "log": synthesis(1000, 1000)},
+        }
+        output = self.run_in(["dev", "test", "--all"], {"tests": tests}).stdout
+        counts = re.findall(r"(?m)^(harness|process) +(\d+)", output)
+        self.assertEqual(counts, [("harness", "100"), ("process", "1010")])
+
+    def test_shared_tiers_bound_the_process_tests_and_give_the_others_idle_time(self):
+        def start(label, script):
+            command = [os.path.join(ROOT, "tools/share.sh"), self.at("slots"), "2", "bash", "-c", script]
+            return subprocess.Popen(command, cwd=self.folder, env=dict(os.environ, TEST_TARGET=label),
+                                    stdout=subprocess.PIPE, text=True, start_new_session=True)
+
+        self.script("slots/idle", "//a:sim\n")
+        self.assertEqual(start("//a:sim", "nice").communicate()[0], "19\n")
+        tests = [start("//a:kill", "echo 1 >>steps; sleep 0.2; echo -1 >>steps; exit 3") for _ in range(4)]
+        self.assertEqual([(test.communicate(), test.returncode)[1] for test in tests], [3] * 4)
+        with open(self.at("steps"), encoding="utf-8") as stream:
+            self.assertLessEqual(max(itertools.accumulate(map(int, stream))), 2)
 
     def test_the_quick_tests_get_only_the_packages_that_they_use(self):
         missing = "chromium clang-tidy-22 git libcriterion-dev prometheus"

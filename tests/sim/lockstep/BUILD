@@ -56,5 +56,8 @@ sh_test(
     srcs = ["demo_test.py"],
     args = ["$(location //tools/demo)"],
     data = ["//tools/demo"],
-    tags = ["harness"],
+    tags = [
+        "harness",
+        "timed",
+    ],
 )

@@ -234,5 +234,8 @@ sh_test(
         ":scenarios",
         "//tests/sim:mutants",
     ] + ["//tests/unit/" + target for target in SCENARIOS],
-    tags = ["harness"],
+    tags = [
+        "harness",
+        "timed",
+    ],
 )

@@ -768,22 +768,18 @@ mutants_binary(
     ],
 )
 
-# Searches for the bugs with a known seed; //tests/sim/planted:scenarios_test has the others. The long test repeats the
-# bugs outside of consensus with Raft.
+# Searches for planted bugs, as mutants.inc says. //tests/sim/planted:scenarios_test has the others.
 [
     sh_test(
         name = name,
         size = "large",
-        srcs = ["mutants_test.sh"],
-        args = ["$(location :mutants) " + options],
-        data = [
-            "mutants.inc",
-            ":mutants",
-        ],
+        srcs = [":mutants"],
+        args = [options],
         tags = ["harness"] + tags,
     )
     for name, options, tags in [
-        ("mutants_test", "--sample $(location mutants.inc) --quick", []),
+        ("mutants_test", "--quick", []),
+        ("mutants_long_test", "--known", ["long"]),
         ("mutants_raft_test", "--quick --consensus raft", []),
         ("mutants_raft_long_test", "--known --consensus raft", ["long"]),
     ]

@@ -7,6 +7,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/program.h"
+#include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 
 enum { SMOKE_SEEDS = 200, MINUTES_MAX = 100000, SECONDS_MAX = 100000 };
@@ -19,6 +20,8 @@ static const char help[] =
     "which runs\n"
     "  --seed N              one run; prints its options first, and its hash last\n"
     "  --seeds A..B          the seeds from A to B\n"
+    "  --schedule K          the seed's cluster, load and kinds of fault, with other random "
+    "events\n"
     "  --minutes M           from the first seed on, until the time is up\n"
     "  --replay FILE         the seeds with which lines of the file begin, and their options\n"
     "  --jobs J              J runs at once (1)\n"
@@ -52,6 +55,8 @@ static const char help[] =
     "  --partial             one lasting fault of a link or disk; goes with no other scenario\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
+    "  --workload NAME       mostly this kind of job: serial, bank, skew, hot, watch, model,\n"
+    "                        swaps, expiring, flushes or listing; with --long also walks\n"
     "  --nodes N  --replicas R  --groups G  --routers R  --clients C\n"
     "  --seconds S           simulated time with faults\n"
     "  --operations N        operations of all clients together before the faults end\n"
@@ -137,6 +142,7 @@ static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
 static const struct option numbers[] = {
     {"--jobs", AT(jobs), 1, SIM_JOBS_MAX},
     {"--minutes", AT(minutes), 1, MINUTES_MAX},
+    {"--schedule", AT(narrowing.schedule), 1, UINT32_MAX - 1},
     {"--nodes", AT(narrowing.nodes), 3, SIM_NODES_MAX},
     {"--replicas", AT(narrowing.replicas), 1, SIM_NODES_MAX},
     {"--groups", AT(narrowing.groups), 1, SIM_BORN_GROUPS_MAX},
@@ -148,6 +154,7 @@ static const struct option numbers[] = {
 static const struct option texts[] = {{"--replay", AT(replay), 0, 0},
                                       {"--report", AT(report), 0, 0},
                                       {"--sum", AT(sum), 0, 0},
+                                      {"--workload", AT(narrowing.workload), 0, 0},
                                       {"--known-failures", AT(known), 0, 0}};
 
 /* read_option has a branch for each of these. */
@@ -248,6 +255,8 @@ static void check(const struct sim_arguments *arguments)
     if (n->overload && (n->zones || n->recover || n->collections || n->caches || n->bandwidth ||
                         n->rounds || n->long_transactions || n->history || n->confirm))
         refuse("--overload goes with no other scenario");
+    if (n->workload != NULL && !jobs_has_workload(n))
+        refuse("these options have no workload '%s'", n->workload);
     if (n->random_faults && !n->overload)
         refuse("--random-faults needs --overload");
     if (n->overload && !n->random_faults && n->faults != 0)

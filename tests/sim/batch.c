@@ -101,6 +101,8 @@ uint64_t sim_batch_run(const struct sim_arguments *arguments, uint64_t seed,
     uint64_t answered = tally->coverage.answered;
     running = &sim;
     sim_init(&sim, &options, &tally->coverage, tally->figures);
+    if (options.narrowing.schedule != 0) /* Only now, since sim_init draws the mix of jobs. */
+        sim.prng = base_prng_seeded(seed ^ (uint64_t)options.narrowing.schedule << 32);
     sim.is_alone = arguments->one;
     sim.trace = arguments->trace;
     sim.commit = arguments->commit;

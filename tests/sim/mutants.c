@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -16,9 +17,10 @@
 
 enum {
     MUTANTS_SEEDS_MAX = 4000,
+    MUTANTS_SCHEDULES = 12, /* A search tries so many before it leaves the seed of its row. */
     MUTANTS_TEXT_SIZE = 160,
     MUTANTS_CHECKER_SIZE = 32,
-    MUTANTS_RUN_SECONDS_MAX = 60, /* A run that takes longer is ended, and proves nothing. */
+    MUTANTS_RUN_SECONDS_MAX = 60, /* A run that takes more CPU time is ended, and proves nothing. */
 };
 
 /* ---- The list ---- */
@@ -50,10 +52,14 @@ enum { MUTANT_COUNT = sizeof(mutants) / sizeof(mutants[0]) };
 
 static_assert(MUTANT_COUNT == TORC_MUTANT_COUNT + PAXOS_MUTANT_COUNT - 1, "all lists are here");
 
-/* Which checkers may notice a bug, and a seed at which one of them once did. */
+/* Which runs of the tests search for a bug. */
+enum search { NEVER, IN_LONG, IN_CI };
+
+/* A row of mutants.inc. */
 struct known_bug {
     const char *name, *checkers;
-    uint64_t seed; /* 0: CI does not search for the bug. */
+    enum search search;
+    const char *options;
 };
 
 static const struct known_bug known[] = {
@@ -92,10 +98,12 @@ static const struct known_bug *find(const struct known_bug *bugs, size_t count, 
 static struct known_bug known_of(const struct sim_mutants *options, const char *name)
 {
     const struct known_bug *row = FIND(known, name), *in_raft = FIND(known_in_raft, name);
-    struct known_bug bug = row != NULL ? *row : (struct known_bug){name, "", 0};
+    struct known_bug bug = row != NULL ? *row : (struct known_bug){name, "", NEVER, ""};
     if (options->consensus == SIM_PAXOS)
         return bug;
-    bug.seed = in_raft == NULL ? 0 : in_raft->seed;
+    bug.search = in_raft == NULL ? NEVER : in_raft->search;
+    if (in_raft != NULL && in_raft->options[0] != '\0')
+        bug.options = in_raft->options;
     if (in_raft != NULL && (in_raft->checkers == NULL || in_raft->checkers[0] != '\0'))
         bug.checkers = in_raft->checkers;
     return bug;
@@ -138,15 +146,16 @@ static const char *checkers_of(const struct sim_mutants *options, const char *na
 
 struct verdict {
     bool done, caught;
-    uint64_t at, end; /* The next place in the order of seeds (seed_at), and the end. */
-    uint64_t seed;    /* The last one that ran. */
+    uint64_t at;   /* The next place in the order of seeds (seed_at). */
+    uint64_t seed; /* The last one that ran. */
+    uint32_t schedule;
     uint64_t runs;
     uint32_t others; /* Failures by checkers that do not count. */
     double seconds;
     char checker[MUTANTS_CHECKER_SIZE], text[MUTANTS_TEXT_SIZE];
     uint64_t
         /* The hash of each run that passed. 0: it failed, or there was none. */
-        hashes[MUTANTS_SEEDS_MAX + 1];
+        hashes[MUTANTS_SEEDS_MAX];
 };
 
 static void *share(size_t size)
@@ -156,173 +165,91 @@ static void *share(size_t size)
     return memory;
 }
 
-/* These bugs show only in runs with --zones. */
-static bool is_of_zones(const struct mutant *mutant)
+/* The runs in which a search looks for a bug. */
+struct search_plan {
+    const struct mutant *mutant;
+    const char *checkers; /* Only these count. */
+    bool is_planted;      /* False: the same runs without the bug. */
+    uint32_t schedules;   /* The search begins with so many runs of the first seed. */
+    struct sim_arguments arguments;
+    char words[MUTANTS_TEXT_SIZE]; /* `arguments` points into it. */
+};
+
+static void plan_search(const struct mutant *mutant, const struct sim_mutants *options,
+                        struct search_plan *plan)
 {
-    return mutant->other >= TORC_MUTANT_HOSTS_UNCOUNTED &&
-           mutant->other <= TORC_MUTANT_HEIR_TAKES_ALL;
+    *plan = (struct search_plan){
+        .mutant = mutant, .checkers = checkers_of(options, mutant->name), .is_planted = true};
+    int size =
+        snprintf(plan->words, sizeof(plan->words), "--consensus %s %s",
+                 sim_consensus_name(options->consensus), known_of(options, mutant->name).options);
+    TORC_ASSERT(size < MUTANTS_TEXT_SIZE);
+    struct sim_arguments *arguments = &plan->arguments;
+    *arguments = sim_arguments_read_line(plan->words);
+    plan->schedules = arguments->one ? MUTANTS_SCHEDULES : 0;
+    arguments->one = false;
+    arguments->commit = "a mutant";
+    /* One bug of overload or of partial failures breaks several bounds, and the first would hide the others. */
+    if (arguments->narrowing.overload || arguments->narrowing.partial)
+        arguments->sought_checkers = plan->checkers;
 }
 
-/* These show only in runs with --recover. */
-static bool is_of_recovery(const struct mutant *mutant)
+/* Returns true if a seed belongs to the first half of the search. Without options, these are for bugs of repairs and
+ * of moves the runs that have them. For other bugs they are the runs with neither, which cost less. */
+static bool is_tried_first(const struct search_plan *plan, uint64_t seed)
 {
-    return (mutant->other >= TORC_MUTANT_RECOVER_NOTE_FORGOTTEN &&
-            mutant->other <= TORC_MUTANT_RECOVER_TABLES_DIFFER) ||
-           mutant->other == TORC_MUTANT_HISTORY_NO_GAP_AFTER_RECOVER;
-}
-
-/* These are sought in runs with --collections and --long. */
-static bool is_of_long(const struct mutant *mutant)
-{
-    return mutant->other >= TORC_MUTANT_STAGE_COMMIT_UNCHECKED &&
-           mutant->other <= TORC_MUTANT_NULL_AMID_POP;
-}
-
-/* These show only in runs with --collections. FETCH_MISSES_WRITE needs their many reads from the disk, and
- * HISTORY_OVERFLOW_IGNORED their many writes. */
-static bool is_of_collections(const struct mutant *mutant)
-{
-    return mutant->other == TORC_MUTANT_FETCH_MISSES_WRITE ||
-           mutant->other == TORC_MUTANT_HISTORY_OVERFLOW_IGNORED || is_of_long(mutant) ||
-           strncmp(mutant->name, "FIELD_", strlen("FIELD_")) == 0 ||
-           (mutant->other >= TORC_MUTANT_CUT_MAKES_NO_GARBAGE &&
-            mutant->other <= TORC_MUTANT_LISTEN_IGNORES_VERSION);
-}
-
-static bool is_of_caches(const struct mutant *mutant)
-{
-    return mutant->other >= TORC_MUTANT_REPORT_GAP_IGNORED &&
-           mutant->other <= TORC_MUTANT_SCRIPT_TRACKS_LATE;
-}
-
-static bool is_of_messages(const struct mutant *mutant)
-{
-    return mutant->other >= TORC_MUTANT_TICKET_NOT_AWAITED &&
-           mutant->other <= TORC_MUTANT_EXPIRY_LEFT_TO_SUCCESSOR;
-}
-
-static bool is_of_bandwidth(const struct mutant *mutant)
-{
-    return mutant->other >= TORC_MUTANT_QUEUED_ENTRY_REPEATED &&
-           mutant->other <= TORC_MUTANT_QUEUED_CHUNK_REPEATED;
-}
-
-static bool is_of_confirm(const struct mutant *mutant)
-{
-    return strncmp(mutant->name, "CONFIRM_", strlen("CONFIRM_")) == 0;
-}
-
-static bool is_of_rounds(const struct mutant *mutant)
-{
-    return strncmp(mutant->name, "ROUND_", strlen("ROUND_")) == 0;
-}
-
-static bool is_of_overload(const struct mutant *mutant)
-{
-    return strncmp(mutant->name, "OVERLOAD_", strlen("OVERLOAD_")) == 0;
-}
-
-static bool is_of_partial(const struct mutant *mutant)
-{
-    return strncmp(mutant->name, "PARTIAL_", strlen("PARTIAL_")) == 0;
-}
-
-static bool is_of_orders(const struct mutant *mutant)
-{
-    return mutant->other >= TORC_MUTANT_ORDER_CANCEL_KEEPS_SHARDS &&
-           mutant->other <= TORC_MUTANT_ORDER_IGNORES_DEAD;
-}
-
-static bool is_of_old_logs(const struct mutant *mutant)
-{
-    return strncmp(mutant->name, "OLD_LOGS_", strlen("OLD_LOGS_")) == 0;
-}
-
-static bool is_of_history(const struct mutant *mutant)
-{
-    return strncmp(mutant->name, "HISTORY_", strlen("HISTORY_")) == 0;
-}
-
-/* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
- * are the runs that have them, and for bugs of transactions those with several groups.
- * For other bugs they are the runs with neither, which change less often. */
-static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
-{
+    const struct mutant *mutant = plan->mutant;
+    if (plan->arguments.narrowing.bandwidth)
+        return seed % 2 == 0; /* The calm runs. */
+    if (sim_narrowing_any(&plan->arguments.narrowing))
+        return true;
     struct sim_options options;
     sim_options_draw(&options, seed);
     bool moves = (options.faults >> SIM_FAULT_moves & 1) != 0;
     bool repairs = (options.faults >> SIM_FAULT_repairs & 1) != 0;
     const struct known_bug *bug = FIND(known, mutant->name);
-    if (is_of_bandwidth(mutant))
-        return seed % 2 == 0; /* The calm runs. */
-    if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant) ||
-        is_of_caches(mutant) || is_of_confirm(mutant) || is_of_history(mutant) ||
-        is_of_overload(mutant) || is_of_partial(mutant) || is_of_orders(mutant) ||
-        is_of_rounds(mutant) || is_of_old_logs(mutant) || is_of_messages(mutant))
-        return true;
-    if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
-        mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
-        return mutant->other == TORC_MUTANT_SWAP_NOT_MOVED ? moves : options.groups > 1;
     if (mutant->of_changes || (bug != NULL && bug >= FIND(known, FIRST_OF_REPAIRS)))
         return repairs;
     return strncmp(mutant->name, "MOVE_", strlen("MOVE_")) == 0 ? moves : !moves && !repairs;
 }
 
-/* The order of the search: first the seeds that is_for chooses, then the others, then all again.
+/* The order of the search: first the seeds that is_tried_first chooses, then the others.
  * Returns 0 if there is no seed at this place. */
-static uint64_t seed_at(const struct mutant *mutant, uint64_t at, uint64_t seeds)
+static uint64_t seed_at(const struct search_plan *plan, uint64_t at, uint64_t seeds)
 {
     uint64_t seed = at % seeds + 1;
-    bool first = at / seeds % 2 == 0;
-    return is_tried_first(mutant, seed) == first ? seed : 0;
+    return is_tried_first(plan, seed) == (at < seeds) ? seed : 0;
 }
 
-/* Returns the place where the search begins: at the known seed, or else at the first one. */
-static uint64_t search_start(const struct mutant *mutant, uint64_t seed, uint64_t seeds)
+static bool has_runs_left(const struct verdict *verdict, const struct sim_mutants *options)
 {
-    if (seed == 0 || seed > seeds)
-        return 0;
-    return is_tried_first(mutant, seed) ? seed - 1 : seeds + seed - 1;
+    return verdict->at < 2 * options->seeds && verdict->runs < options->runs_max;
 }
 
 /* Runs seeds until one fails. A failure ends the process. */
-[[noreturn]] static void run_seeds(const struct mutant *mutant, struct verdict *verdict,
+[[noreturn]] static void run_seeds(const struct search_plan *plan, struct verdict *verdict,
                                    const struct sim_mutants *options, FILE *errors)
 {
     static struct sim_tally tally;
-    /* One bug of overload or of partial failures breaks several bounds, and the first would hide the others. */
-    const char *sought =
-        is_of_overload(mutant) || is_of_partial(mutant) ? checkers_of(options, mutant->name) : NULL;
-    uint32_t seconds = is_of_partial(mutant) ? 20 : 0; /* As in //tests/sim:partial_test. */
-    const struct sim_arguments arguments = {.commit = "a mutant",
-                                            .sought_checkers = sought,
-                                            .narrowing.consensus = options->consensus,
-                                            .narrowing.zones = is_of_zones(mutant),
-                                            .narrowing.recover = is_of_recovery(mutant),
-                                            .narrowing.collections = is_of_collections(mutant),
-                                            .narrowing.caches = is_of_caches(mutant),
-                                            .narrowing.messages = is_of_messages(mutant),
-                                            .narrowing.rounds = is_of_rounds(mutant),
-                                            .narrowing.confirm = is_of_confirm(mutant),
-                                            .narrowing.history = is_of_history(mutant),
-                                            .narrowing.overload = is_of_overload(mutant),
-                                            .narrowing.partial = is_of_partial(mutant),
-                                            .narrowing.orders = is_of_orders(mutant),
-                                            .narrowing.old_logs = is_of_old_logs(mutant),
-                                            .narrowing.seconds = seconds,
-                                            .narrowing.bandwidth = is_of_bandwidth(mutant),
-                                            .narrowing.long_transactions = is_of_long(mutant)};
+    struct sim_arguments arguments = plan->arguments;
     dup2(fileno(errors), STDERR_FILENO);
-    torc_mutant = (enum torc_mutant)mutant->other;
-    paxos_mutant = (enum paxos_mutant)mutant->consensus;
-    while (verdict->at < verdict->end && verdict->runs < options->runs_max) {
-        uint64_t seed = seed_at(mutant, verdict->at++, options->seeds);
+    if (plan->is_planted) {
+        torc_mutant = (enum torc_mutant)plan->mutant->other;
+        paxos_mutant = (enum paxos_mutant)plan->mutant->consensus;
+    }
+    while (has_runs_left(verdict, options)) {
+        bool is_schedule = verdict->runs < plan->schedules;
+        uint64_t seed =
+            is_schedule ? arguments.first : seed_at(plan, verdict->at++, options->seeds);
         if (seed == 0)
             continue;
         verdict->seed = seed;
-        verdict->runs++;
-        alarm(MUTANTS_RUN_SECONDS_MAX);
-        verdict->hashes[seed] = sim_batch_run(&arguments, seed, &tally);
+        verdict->schedule = is_schedule ? (uint32_t)verdict->runs : 0;
+        arguments.narrowing.schedule = verdict->schedule;
+        uint64_t *hash = &verdict->hashes[verdict->runs++];
+        setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = MUTANTS_RUN_SECONDS_MAX},
+                  NULL);
+        *hash = sim_batch_run(&arguments, seed, &tally);
     }
     _exit(0);
 }
@@ -343,24 +270,21 @@ static bool read_failure(FILE *errors, struct verdict *verdict)
     return false;
 }
 
-/* Runs each seed once, beginning with `first`. 0: any. */
-static void run_until_caught(const struct mutant *mutant, const char *checkers, uint64_t first,
-                             const struct sim_mutants *options, struct verdict *verdict)
+static void run_until_caught(const struct search_plan *plan, const struct sim_mutants *options,
+                             struct verdict *verdict)
 {
-    verdict->at = search_start(mutant, first, options->seeds);
-    verdict->end = verdict->at + 2 * options->seeds;
-    while (verdict->at < verdict->end && verdict->runs < options->runs_max && !verdict->caught) {
+    while (has_runs_left(verdict, options) && !verdict->caught) {
         FILE *errors = tmpfile();
         TORC_ASSERT(errors != NULL);
         pid_t child = fork();
         TORC_ASSERT(child >= 0);
         if (child == 0)
-            run_seeds(mutant, verdict, options, errors);
+            run_seeds(plan, verdict, options, errors);
         int status;
         TORC_ASSERT(waitpid(child, &status, 0) == child);
         bool failed = !WIFEXITED(status) || WEXITSTATUS(status) != 0;
         verdict->caught =
-            failed && read_failure(errors, verdict) && is_named(checkers, verdict->checker);
+            failed && read_failure(errors, verdict) && is_named(plan->checkers, verdict->checker);
         verdict->others += failed && !verdict->caught;
         fclose(errors);
     }
@@ -377,8 +301,9 @@ static double seconds(void)
                                  struct verdict *verdict)
 {
     double began = seconds();
-    uint64_t first = options->known ? known_of(options, mutant->name).seed : 0;
-    run_until_caught(mutant, checkers_of(options, mutant->name), first, options, verdict);
+    struct search_plan plan;
+    plan_search(mutant, options, &plan);
+    run_until_caught(&plan, options, verdict);
     verdict->seconds = seconds() - began;
     verdict->done = true;
     _exit(0);
@@ -387,13 +312,19 @@ static double seconds(void)
 /* ---- All bugs ---- */
 
 /* Returns true if every run did the same as without the bug, to the byte. */
-static bool is_equal(const struct verdict *verdict, const struct verdict *sound, uint64_t seeds)
+static bool is_equal(const struct mutant *mutant, const struct sim_mutants *options,
+                     const struct verdict *verdict)
 {
-    for (uint64_t seed = 1; seed <= seeds; seed++) {
-        if (verdict->hashes[seed] != sound->hashes[seed])
-            return false;
-    }
-    return verdict->others == 0;
+    if (verdict->others > 0)
+        return false;
+    struct search_plan plan;
+    plan_search(mutant, options, &plan);
+    plan.is_planted = false;
+    struct verdict *sound = share(sizeof(*sound));
+    run_until_caught(&plan, options, sound);
+    bool same = memcmp(verdict->hashes, sound->hashes, sizeof(sound->hashes)) == 0;
+    munmap(sound, sizeof(*sound));
+    return same;
 }
 
 static void print(const struct mutant *mutant, const struct verdict *verdict, const char *word)
@@ -405,6 +336,8 @@ static void print(const struct mutant *mutant, const struct verdict *verdict, co
                verdict->seconds);
     else
         printf("%llu runs, %.1f s", (unsigned long long)verdict->runs, verdict->seconds);
+    if (verdict->caught && verdict->schedule > 0)
+        printf(", --schedule %u", verdict->schedule);
     if (verdict->others > 0)
         printf(" (%u by others)", verdict->others);
     printf("%s%.100s\n", verdict->caught ? ": " : "", verdict->caught ? verdict->text : "");
@@ -416,23 +349,17 @@ static bool applies(const struct sim_mutants *options, const struct mutant *muta
     return mutant->in == SIM_MIXED || mutant->in == options->consensus;
 }
 
-/* Returns true for a run with Raft of a bug outside of consensus. */
-static bool is_variant(const struct sim_mutants *options, const struct mutant *mutant)
-{
-    return options->consensus == SIM_RAFT && mutant->other != 0;
-}
-
 static bool is_wanted(const struct sim_mutants *options, const struct mutant *mutant)
 {
     struct known_bug bug = known_of(options, mutant->name);
-    if (!applies(options, mutant) || (options->known && bug.seed == 0))
+    enum search least = options->quick ? IN_CI : options->known ? IN_LONG : NEVER;
+    if (!applies(options, mutant) || bug.search < least)
         return false;
     for (uint32_t i = 0; i < options->name_count; i++) {
         if (names_bug(options->names[i], mutant->name))
             return true;
     }
-    return options->name_count == 0 && bug.checkers != NULL &&
-           !(options->quick && is_variant(options, mutant));
+    return options->name_count == 0 && bug.checkers != NULL;
 }
 
 /* Returns false if the command line names an unknown bug, or one of the other protocol. */
@@ -531,7 +458,8 @@ static void run_all(const struct sim_mutants *options, struct verdict *verdicts)
 
 int sim_mutants_main(const struct sim_mutants *options)
 {
-    if (options->seeds > MUTANTS_SEEDS_MAX || !check_names(options) || !check_checkers(options))
+    if (options->seeds > MUTANTS_SEEDS_MAX || options->runs_max > MUTANTS_SEEDS_MAX ||
+        !check_names(options) || !check_checkers(options))
         return 2;
     struct verdict *verdicts = share(MUTANT_COUNT * sizeof(*verdicts));
     run_all(options, verdicts);
@@ -541,16 +469,9 @@ int sim_mutants_main(const struct sim_mutants *options)
             continue;
         wanted++;
         caught += verdicts[i].caught;
-        if (verdicts[i].caught)
-            continue;
-        if (options->known) { /* Runs without the bug would have other seeds. */
-            print(&mutants[i], &verdicts[i], "SURVIVES");
-            continue;
-        }
-        if (verdicts[0].runs == 0)
-            run_until_caught(&mutants[0], "", 0, options, &verdicts[0]);
-        print(&mutants[i], &verdicts[i],
-              is_equal(&verdicts[i], &verdicts[0], options->seeds) ? "EQUAL" : "SURVIVES");
+        if (!verdicts[i].caught)
+            print(&mutants[i], &verdicts[i],
+                  is_equal(&mutants[i], options, &verdicts[i]) ? "EQUAL" : "SURVIVES");
     }
     printf("%u of %u caught\n", caught, wanted);
     return wanted > 0 && caught == wanted ? 0 : 1;
@@ -558,15 +479,17 @@ int sim_mutants_main(const struct sim_mutants *options)
 
 static void list_in(enum sim_consensus consensus)
 {
-    const struct sim_mutants quick = {.consensus = consensus, .known = true, .quick = true};
+    static const char *const words[] = {[NEVER] = "never", [IN_LONG] = "long", [IN_CI] = "ci"};
+    const struct sim_mutants options = {.consensus = consensus};
     for (const struct mutant *mutant = mutants + 1; mutant < mutants + MUTANT_COUNT; mutant++) {
-        if (!applies(&quick, mutant) || is_variant(&quick, mutant))
+        if (!applies(&options, mutant) || (consensus == SIM_RAFT && mutant->consensus == 0))
             continue;
-        uint64_t seed = is_wanted(&quick, mutant) ? known_of(&quick, mutant->name).seed : 0;
+        struct known_bug bug = known_of(&options, mutant->name);
         fputs(mutant->name, stdout);
         if (mutant->consensus != 0)
             printf("/%s", sim_consensus_name(consensus));
-        printf(" %llu\n", (unsigned long long)seed);
+        printf("\t%s\t%s\t%s\n", words[bug.search], bug.checkers == NULL ? "" : bug.checkers,
+               bug.options);
     }
 }
 

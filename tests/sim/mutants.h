@@ -14,16 +14,15 @@ struct sim_mutants {
     uint32_t jobs;
     uint64_t seeds;    /* Seeds 1 to this one. */
     uint64_t runs_max; /* For each bug. */
-    bool known;        /* Only bugs with a known seed, beginning with that seed. */
-    /* As `known`, but with Raft the bugs outside of consensus run only if `names` has them. */
-    bool quick;
+    bool known;        /* Only the bugs that `./dev test --long` searches for. */
+    bool quick;        /* Only those that CI searches for. */
 };
 
 /* Prints a line for each bug. Returns the exit status: 0 if all were caught. */
 int sim_mutants_main(const struct sim_mutants *options);
 
-/* Prints each bug, and the seed at which a quick search begins, or 0 if that leaves the bug out. A bug of
- * consensus has a line for each protocol, as NAME/PROTOCOL. */
+/* Prints the row of each bug, with tabs between its fields. A bug of consensus has a line for each protocol, as
+ * NAME/PROTOCOL. */
 void sim_mutants_list(void);
 
 #endif /* TORC_TESTS_SIM_MUTANTS_H */

@@ -13,10 +13,9 @@ static const char usage[] =
     "  --jobs J     J bugs at once (1)\n"
     "  --seeds N    tries the first N seeds, at most 4000 (4000)\n"
     "  --runs N     gives up on a bug after N runs (4000)\n"
-    "  --known      only the bugs with a known seed, beginning with it\n"
-    "  --quick      the same, but with Raft only the bugs of consensus\n"
-    "  --list       prints each bug and its seed for --quick, or 0\n"
-    "  --renew      searches on from the known seeds of both protocols, and stores the new ones\n"
+    "  --known      only the bugs that ./dev test --long searches for\n"
+    "  --quick      only those that CI searches for\n"
+    "  --list       prints each bug, which tests search for it, its checkers and its options\n"
     "NAME=CHECKERS: only these checkers count, with spaces between them. lib/base/mutant.h and\n"
     "paxos/mutant.h list the names, docs/change/simulator.md the checkers.\n";
 
@@ -55,7 +54,7 @@ int main(int argc, char **argv)
             free(names);
             return 0;
         } else if (strcmp(argv[at], "--quick") == 0) {
-            mutants.quick = mutants.known = true;
+            mutants.quick = true;
         } else if (strcmp(argv[at], "--known") == 0) {
             mutants.known = true;
         } else if (strcmp(argv[at], "--runs") == 0) {

@@ -6,11 +6,11 @@ set -uo pipefail
 mutants=$1
 failed=0
 
-# expect STATUS PATTERN WORD...: --mutants with the words, over few seeds.
+# expect STATUS PATTERN WORD...: --mutants with the words.
 expect() {
     local status=$1 pattern=$2 said
     shift 2
-    said=$("$mutants" --seeds 6 "$@" 2>&1)
+    said=$("$mutants" "$@" 2>&1)
     local got=$?
     if ((got != status)) || ! grep -q "$pattern" <<<"$said"; then
         printf 'FAILED: --mutants %s: status %d, wanted %d and "%s":\n%s\n' "$*" "$got" "$status" \
@@ -19,17 +19,17 @@ expect() {
     fi
 }
 
-expect 0 '^SYNC_SKIPPED  *caught  *by recovery ' SYNC_SKIPPED
-# This bug changes nothing in so few runs.
-expect 1 '^LOWEST_BALLOT  *EQUAL ' LOWEST_BALLOT
+# Nearly every run shows the first bug at once. No run has a standby, so the second one changes nothing.
+plain=PROMISE_BEFORE_DURABLE harmless=STANDBY_ID_REUSED
+expect 0 "^$plain  *caught  *by durable " $plain
+expect 1 "^$harmless  *EQUAL  *1 runs" --runs 1 $harmless
 # Runs fail, but not by the only checker that counts here.
-expect 1 '^SYNC_SKIPPED  *SURVIVES .* by others)' SYNC_SKIPPED=lease
-expect 1 '^1 of 2 caught' SYNC_SKIPPED NO_BARRIER_RULE
-# This bug has no known seed.
-expect 1 '^0 of 0 caught' --quick NO_BARRIER_RULE
-expect 0 '^NO_BARRIER_RULE/paxos 0$' --list
-expect 1 '^SYNC_SKIPPED  *SURVIVES 2 runs' --known --runs 2 SYNC_SKIPPED=lease
-expect 1 '^SYNC_SKIPPED  *SURVIVES ' --quick SYNC_SKIPPED=lease
+expect 1 "^$plain  *SURVIVES 6 runs.* by others)" --seeds 6 $plain=lease
+expect 1 "^$plain  *SURVIVES 4 runs" --known --runs 4 $plain=lease
+expect 1 '^1 of 2 caught' --quick --runs 6 $plain ACCEPT_KEEPS_PROMISE=lease
+# No test searches for this bug.
+expect 1 '^0 of 0 caught' --known NO_BARRIER_RULE
+expect 0 $'^NO_BARRIER_RULE/paxos\tnever\t' --list
 expect 2 "no mutant 'NO_SUCH_BUG'" NO_SUCH_BUG
 expect 2 "VOTES_TWICE needs --consensus raft" VOTES_TWICE
 expect 2 "LOWEST_BALLOT needs --consensus paxos" --consensus raft LOWEST_BALLOT
@@ -37,5 +37,5 @@ expect 2 "takes paxos or raft, not 'mixed'" --consensus mixed
 # The error lists all checkers. A checker that no bug names in mutants.inc may be given as well.
 expect 2 "no checker 'nobody'; .* recovery .* watch .* removal levels migrations$" "SYNC_SKIPPED=recovery nobody"
 expect 2 "no checker ''; .* watch .* removal levels migrations$" SYNC_SKIPPED=
-expect 1 '^SYNC_SKIPPED  *SURVIVES .* by others)' "SYNC_SKIPPED=codec ownership"
+expect 1 "^$plain  *SURVIVES .* by others)" --runs 6 "$plain=codec ownership"
 exit "$failed"

@@ -28,7 +28,8 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
            n->three_phase || n->zones || n->recover || n->collections || n->long_transactions ||
            n->rounds || n->hot_keys || n->caches || n->bandwidth || n->confirm || n->history ||
-           n->overload || n->partial || n->orders || n->old_logs || n->messages || n->lost_disks;
+           n->overload || n->partial || n->orders || n->old_logs || n->messages || n->lost_disks ||
+           n->workload != NULL;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -142,6 +143,7 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --history");
     if (narrowing->old_logs)
         fprintf(out, " --old-logs");
+    print_count("schedule", narrowing->schedule, out);
     print_count("nodes", narrowing->nodes, out);
     print_count("replicas", narrowing->replicas, out);
     print_count("groups", narrowing->groups, out);
@@ -149,6 +151,8 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
     print_count("clients", narrowing->clients, out);
     print_count("seconds", narrowing->seconds, out);
     print_count("operations", narrowing->operations, out);
+    if (narrowing->workload != NULL)
+        fprintf(out, " --workload %s", narrowing->workload);
     if (narrowing->faults_given) {
         fprintf(out, " --faults ");
         sim_faults_print(narrowing->faults, out);

@@ -32,10 +32,12 @@ struct sim_narrowing { /* 0: as drawn. */
     bool history;           /* See recording.h. */
     bool old_logs;          /* See old_logs/old_logs.h. */
     uint32_t nodes, replicas, groups, routers, clients;
+    uint32_t schedule;   /* Other events with the same drawn options. */
     uint32_t seconds;    /* How long faults happen. */
     uint64_t operations; /* Sent by all clients together before the faults end. */
     uint64_t faults;     /* Bits of enum sim_fault. */
     bool faults_given;
+    const char *workload; /* The kind of job that clients mostly begin: see jobs/jobs.c. */
 };
 
 const char *sim_consensus_name(enum sim_consensus consensus);

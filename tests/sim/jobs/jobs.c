@@ -1,6 +1,8 @@
 /* Decides which jobs clients begin. */
 #include "tests/sim/jobs/jobs.h"
 
+#include <string.h>
+
 #include "lib/base/version.h"
 #include "tests/sim/jobs/jobs_int.h"
 #include "tests/sim/stream.h"
@@ -46,6 +48,25 @@ static const struct workload long_workloads[] = {{"walks", walks_begin, FROM(STA
 enum { WORKLOAD_COUNT = sizeof(workloads) / sizeof(workloads[0]) };
 enum { HOT_WORKLOAD_COUNT = 5 }; /* The first ones write a few common keys. */
 
+/* Returns the workload of --workload, or NULL. */
+static const struct workload *named_workload(const struct sim_narrowing *narrowing)
+{
+    const struct workload *others[] = {&flushes, &listing, &long_workloads[0]};
+    uint32_t count = WORKLOAD_COUNT + (narrowing->long_transactions ? 3 : 2);
+    for (uint32_t i = 0; i < count && narrowing->workload != NULL; i++) {
+        const struct workload *workload =
+            i < WORKLOAD_COUNT ? &workloads[i] : others[i - WORKLOAD_COUNT];
+        if (strcmp(workload->checker, narrowing->workload) == 0)
+            return workload;
+    }
+    return NULL;
+}
+
+bool jobs_has_workload(const struct sim_narrowing *narrowing)
+{
+    return named_workload(narrowing) != NULL;
+}
+
 void jobs_init(struct sim *sim)
 {
     sim->jobs = base_alloc_zero(sim->allocator, sizeof(*sim->jobs));
@@ -58,6 +79,8 @@ void jobs_init(struct sim *sim)
         sim->jobs->share = 950;
         sim->jobs->favourite %= HOT_WORKLOAD_COUNT;
     }
+    if (sim->options.narrowing.workload != NULL)
+        sim->jobs->share = 900;
     sim->jobs->words = base_builder_empty(sim->allocator);
     lists_init(sim);
     sim->coverage->long_runs += sim->options.narrowing.long_transactions;
@@ -193,11 +216,12 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
     if (!sim->routers[client->router].is_whole || sim->old_logs.level < CLUSTER_LEVEL_DATABASES ||
         (!rushes && !only_journal && !sim_chance(sim, sim->jobs->share)))
         return false;
+    const struct workload *named = named_workload(&sim->options.narrowing);
     bool goes_on = true;
     uint32_t first = 0;
     if (!rushes && !only_journal && sim->options.narrowing.rounds)
         first = round_pipeline_ask(sim, client, &goes_on);
-    else if (!rushes && !only_journal)
+    else if (!rushes && !only_journal && named == NULL)
         goes_on = !plain_pipeline_ask(sim, client);
     if (!goes_on)
         return true;
@@ -211,6 +235,8 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
             workload = sim->jobs->rush;
         else if (only_journal || (recover_is_wanted(sim) && sim_chance(sim, 200)))
             workload = &journal;
+        else if (named != NULL && sim_chance(sim, 900)) /* It may have nothing to send. */
+            workload = named;
         else if (sim->options.narrowing.hot_keys && sim_chance(sim, 600))
             workload = sim->options.narrowing.collections ? collections_workload_draw(sim)
                                                           : &workloads[sim->jobs->favourite];
@@ -220,9 +246,9 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
             workload = &ranges;
         else if (sim->options.narrowing.long_transactions && sim_chance(sim, 150))
             workload = sim->jobs->added;
-        else if (sim->options.seed % 2 == 0 && sim_chance(sim, 250))
+        else if (named == NULL && sim->options.seed % 2 == 0 && sim_chance(sim, 250))
             workload = &flushes;
-        else if (sim->options.seed % 4 == 1 && sim_chance(sim, 250))
+        else if (named == NULL && sim->options.seed % 4 == 1 && sim_chance(sim, 250))
             workload = &listing;
         else if (sim_chance(sim, sim->options.collections_share))
             workload = collections_workload_draw(sim);

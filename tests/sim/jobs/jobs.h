@@ -20,7 +20,10 @@ enum {
 
 struct job;
 struct shard_machine;
+struct sim_narrowing;
 
+/* Returns true if runs with these options can have the workload that they name. */
+bool jobs_has_workload(const struct sim_narrowing *narrowing);
 void jobs_init(struct sim *sim);
 void jobs_fini(struct sim *sim);
 /* Sends a pipeline of jobs for an idle client. Returns false if it sends none this time. */

@@ -102,6 +102,12 @@ SCENARIOS = {
         ("JOINT_ENDS_UNPROVEN", "a_successor_takes_the_vote_of_its_predecessor", "does not wait for the log"),
         ("JOINT_IGNORES_PLACES", "a_successor_replaces_the_voter_of_its_own_zone", "a zone gets two votes"),
     ],
+    "shard:node/repair/log_test": [
+        ("TRIM_BY_OWN_STATE", "a_large_log_keeps_what_no_majority_is_known_to_have", "a majority may lack"),
+    ],
+    "shard:node/groups/settle_test": [
+        ("RECOVER_TIME_UNREPORTED", "the_leader_reports_its_vnodes_and_its_loss_after_step_3", "report->time_ms > 0"),
+    ],
     "shard:node/recover/recover_test": [
         ("RECOVER_NOTE_FORGOTTEN", "stops_replicas", "!(trio_run_until_serving"),
     ],
@@ -159,6 +165,7 @@ SCENARIOS = {
         ("VNODE_UNREPORTED", "a_vnode_that_is_handed_over_is_noted", "expected=`V `"),
     ],
     "shard:machine/vnodes/move_test": [
+        ("SWAP_NOT_MOVED", "the_first_vnode_brings_the_table_of_databases", "the group misses the swap"),
         ("MOVE_CLOCK_LEFT", "late_retries_stay_too_late_after_a_move", "WIRE_TOO_LATE"),
         ("MOVE_RECORDS_LEFT", "records_move_with_their_vnode", "records_count) == (1)"),
     ],
@@ -219,6 +226,9 @@ SCENARIOS = {
     "router:courier/group_test": [
         ("RESTAMPED", "copies_keep_their_last_time_when_the_clock_jumps", "outlives the record"),
     ],
+    "router:courier/refusal_test": [
+        ("READ_UNKNOWN", "a_read_beside_an_unknown_write_has_done_nothing", "the read is told as unknown"),
+    ],
     "router:courier/settled_test": [
         ("SETTLED_IS_PLAIN_CLOCK", "a_locked_key_is_not_settled", "MGET has seen half of MSET"),
         ("SETTLED_HEARD_LATE", "a_clock_from_between_two_reads_does_not_count", "the script has seen half of MSET"),
@@ -265,6 +275,8 @@ SCENARIOS = {
         ("ANY_STATE_CACHED", "the_answer_of_a_follower_that_is_behind_the_reports_is_not_used", "GET k|: $1|1|"),
     ],
     "router:cache/feed_test": [
+        ("REPORT_GAP_IGNORED", "the_next_report_shows_a_gap", "to : \n"),
+        ("NEW_CHAIN_UNTOLD", "a_renewal_shows_that_the_last_report_was_lost", "to : \n"),
         ("SILENCE_UNTOLD", "clients_forget_when_a_shard_is_silent", "to : \n"),
     ],
     "router:cache/tracking_test": [

@@ -47,22 +47,33 @@ def gaps(bugs, searched, directed, safe):
         yield f"{bug}: CI catches it; remove it from UNCAUGHT"
 
 
+def untried_checkers(listed):
+    """CI must search for a bug of each checker that stands first in the row of any search."""
+    def first_checkers(wanted):
+        return {checkers.split()[0] for _, search, checkers, _ in listed if search == wanted}
+
+    for checker in sorted(first_checkers("long") - first_checkers("ci")):
+        yield f"CI searches for no bug of the checker `{checker}`; mark one IN_CI in tests/sim/mutants.inc"
+
+
 def check_this_program(cores, bug, target, test, failure):
     """Spoils a good row in each way. No core has the switch of SYNC_SKIPPED, so that bug changes nothing here."""
     assert "does not pass" in flaw_of(cores, bug, target, "no_such_test", failure)
     assert "passes with the bug" in flaw_of(cores, "SYNC_SKIPPED", target, test, failure)
     assert "does not say" in flaw_of(cores, bug, target, test, "another failure")
     assert [gap[0] for gap in gaps({"A", "B", "C"}, {"B"}, {"C", "D"}, {"B"})] == ["A", "D", "B"]
+    assert len(list(untried_checkers([("A", "long", "x y", ""), ("B", "ci", "y x", ""), ("C", "long", "y", "")]))) == 1
 
 
 def main(table_path, cores, mutants, *wanted):
     with open(table_path) as file:
         table = json.load(file)
     rows = [(bug, target, *rest) for target, rows in table["scenarios"].items() for bug, *rest in rows]
-    seeds = dict(line.split() for line in subprocess.check_output([mutants, "--list"], text=True).splitlines())
-    searched = {bug for bug, seed in seeds.items() if seed != "0"}
+    listed = [line.split("\t") for line in subprocess.check_output([mutants, "--list"], text=True).splitlines()]
+    bugs = {bug for bug, *_ in listed}
+    searched = {bug for bug, search, *_ in listed if search != "never"}
     directed = {row[0] for row in rows}
-    flaws = list(gaps(set(seeds), searched, directed, set(table["uncaught"])))
+    flaws = list(gaps(bugs, searched, directed, set(table["uncaught"]))) + list(untried_checkers(listed))
     flaws += [f"{bug}: it has no scenario" for bug in wanted if bug not in directed]
     for row in rows:
         if (not wanted or row[0] in wanted) and (flaw := flaw_of(cores, *row)):
@@ -75,7 +86,7 @@ def main(table_path, cores, mutants, *wanted):
     for bug, reason in table["uncaught"].items():
         print(f"not caught: {bug}: {reason}")
     print(
-        f"{len(seeds)} planted bugs, those of consensus once per protocol: {len(directed)} have a scenario, "
+        f"{len(bugs)} planted bugs, those of consensus once per protocol: {len(directed)} have a scenario, "
         f"{len(searched - directed)} only a search, and {len(table['uncaught'])} are not caught"
     )
     return 0

@@ -67,3 +67,17 @@ Test(courier_refusal, only_a_recorded_refusal_rules_out_an_earlier_copy)
 {
     refusals_check(true /* has_lost_copy */);
 }
+
+/* Operations on one key that wait for an earlier one go together as one request. */
+Test(courier_refusal, a_read_beside_an_unknown_write_has_done_nothing)
+{
+    const struct wire_op add = {.type = WIRE_OP_ADD, .key = base_bytes_text("k"), .a = 1};
+    const struct wire_op get = {.type = WIRE_OP_GET, .key = add.key};
+    rig_start(&rig, (struct rig_setup){.shard_count = 1, .allows_failures = true});
+    router_courier_add(rig.courier, ++rig.number /* owner */, &add, &rig, 0);
+    router_courier_add(rig.courier, rig.number, &get, &rig, 1);
+    send_and_refuse(WIRE_NO_ANSWER, 0);
+    rig_turn(&rig, ROUTER_TIMEOUT_MS_MAX * 1000);
+    cr_assert_eq(rig.outcome, ROUTER_NOTHING_DONE, "the read is told as unknown");
+    rig_end(&rig);
+}

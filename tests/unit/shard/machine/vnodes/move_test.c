@@ -305,6 +305,30 @@ Test(machine_move, records_move_with_their_vnode)
     fixture_fini(&fixture);
 }
 
+/* A new group has taken part in no swap of databases. It learns of them from its first vnode. */
+Test(machine_move, the_first_vnode_brings_the_table_of_databases)
+{
+    struct fixture fixture;
+    struct shard_database_table table = {0};
+    uint8_t request[512], key[BASE_KEY_TABLE_SIZE], value[SHARD_DATABASE_TABLE_SIZE_MAX];
+    fixture_init_bare(&fixture);
+    fixture_request_encoded(
+        &fixture, base_bytes_of(request, shard_genesis_write(NULL, 0, request, sizeof(request))));
+    write(&fixture);
+    shard_database_table_swap(&table, 0, 1);
+    struct move_row row = row_of("", "", 100, 0);
+    row.key = base_key_table_write(key, 0 /* the first token of vnode 0 */);
+    row.value = base_bytes_of(value, shard_database_table_write(&table, value));
+    struct move_entry chunk = entry_of(MOVE_ENTRY_CHUNK, 0, copy_of(4, 3));
+    add_row(&chunk, row);
+    apply(&fixture, &chunk);
+    number_apply(&fixture, entry_of(MOVE_ENTRY_FINAL, 0, chunk.copy), 0);
+    number_apply(&fixture, entry_of(MOVE_ENTRY_ACTIVATE, 0, chunk.copy), 1);
+    cr_assert_eq(state_of(&fixture, 0), MOVE_OWNED);
+    cr_assert_eq(shard_machine_databases(fixture.machine)->swaps, 1, "the group misses the swap");
+    fixture_fini(&fixture);
+}
+
 /* The source has deleted the records of requests whose last times have passed by its clock. So the
  * new owner must refuse their retries as too late, even in the same entry after ACTIVATE. */
 Test(machine_move, late_retries_stay_too_late_after_a_move)

@@ -164,6 +164,28 @@ Test(node_log, a_large_log_drops_its_oldest_quarter)
     trio_free(trio);
 }
 
+/* A replica applies entries before it hears that a majority has them for good. Even a large log keeps those. */
+Test(node_log, a_large_log_keeps_what_no_majority_is_known_to_have)
+{
+    struct trio *trio = serving();
+    uint32_t leader = trio_leader(trio, GROUP), follower = leader % TRIO_NODES + 1;
+    for (int i = 0;
+         i < 200 && info_of(trio, follower).applied < info_of(trio, follower).majority_floor + 8;
+         i++)
+        cr_assert(put(trio, "value"));
+    trio_isolate(trio, follower, true);
+    struct consensus_info info = info_of(trio, follower);
+    cr_assert_geq(info.applied, info.majority_floor + 8);
+    flush_all(trio);
+    for (int round = 0; round < 10; round++) {
+        shard_node_log_facts(trio_node(trio, follower), (uint64_t)LARGE + 1, 0, 0);
+        trio_run(trio, 1000);
+    }
+    cr_assert_leq(trio_trimmed(trio, follower, GROUP), info_of(trio, follower).majority_floor,
+                  "the log has dropped entries that a majority may lack");
+    trio_free(trio);
+}
+
 /* A voter that is down while a large log drops entries needs a rebuild. Its status says so and
  * since when, and the others go on. A voter that is down for a moment catches up, since the oldest
  * entries go first. */

@@ -277,7 +277,9 @@ static uint32_t open_archive(const char *script_path, const char *archive, uint3
     if (turn == 0)
         replay(&released);
     uint32_t level = level_of(&released);
-    const char *way = ways[(level + turn) % WAY_COUNT];
+    /* The newest of the old archives take one way each. The last way costs least, since it starts the nodes once. */
+    uint32_t first = level + WAY_COUNT >= TORC_LEVEL_SERVED ? level : WAY_COUNT - 1;
+    const char *way = ways[(first + turn) % WAY_COUNT];
     printf("%s, level %u: %s\n", archive, level,
            level < TORC_LEVEL_SERVED ? way : "upgrade while serving");
     raise_level(&released, level, way);

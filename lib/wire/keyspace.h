@@ -31,11 +31,28 @@ enum {
     WIRE_KEYSPACE_OF_EXPIRY = WIRE_KEYSPACE_EXPIRED | WIRE_KEYSPACE_HASH | WIRE_KEYSPACE_GENERIC
 };
 
+/* The classes of the events that the sender of a command publishes. */
+enum {
+    WIRE_KEYSPACE_OF_COMMAND =
+        (WIRE_KEYSPACE_MISS | (WIRE_KEYSPACE_BY_KEY - 1)) & ~WIRE_KEYSPACE_EXPIRED
+};
+
+/* When the setting gains a class, nodes have so long to tell the sequencer that they know it. Each node then gives the
+ * senders of requests the second time. CONFIG SET replies only afterwards, and whoever is later has lost events. */
+enum { WIRE_KEYSPACE_NODE_GRACE_MS = 300, WIRE_KEYSPACE_SENDER_GRACE_MS = 200 };
+
 /* Whether events of one of these classes are published. */
 static inline bool wire_keyspace_is_on(uint32_t setting, uint32_t classes)
 {
     return (setting & classes) != 0 &&
            (setting & (WIRE_KEYSPACE_BY_KEY | WIRE_KEYSPACE_BY_EVENT)) != 0;
+}
+
+/* Whether the setting has events that the `other` one lacks. */
+static inline bool wire_keyspace_exceeds(uint32_t setting, uint32_t other)
+{
+    return wire_keyspace_is_on(setting, WIRE_KEYSPACE_OF_COMMAND | WIRE_KEYSPACE_EXPIRED) &&
+           (setting & ~other) != 0;
 }
 
 struct wire_keyspace_event {

@@ -25,6 +25,7 @@ enum {
     SEARCH_US = 20 * 1000, /* and before it tries again if there is none. */
     /* By then the sequencer has either taken the last batch, or ended the session. */
     GIVE_UP_US = WIRE_SESSION_SILENT_MS * 1000,
+    SETTLE_US = 2 * ANSWER_US, /* Another publisher may first have asked the dead sequencer. */
 };
 
 struct ticket {
@@ -38,6 +39,7 @@ struct wire_publisher {
     struct wire_client_id id;
     bool receives, is_bound;
     bool may_be_bound; /* The sequencer may think so. */
+    uint32_t keyspace_events;
 
     struct wire_session session;
     uint64_t attempt, session_id;
@@ -58,6 +60,7 @@ struct wire_publisher {
     uint64_t number;
     uint64_t batch_asked_us;       /* When the batch was last sent. BASE_NEVER: it is to be sent. */
     uint64_t added, taken, failed; /* Marks. They count the bytes that have entered the queue. */
+    uint64_t lost_events_mark;     /* The last notice of lost keyspace notifications. */
     bool has_overflowed;           /* The queue has the notice that all messages are lost. */
 
     struct ticket *tickets; /* Ascending by id. */
@@ -99,16 +102,23 @@ void wire_publisher_receive_messages(struct wire_publisher *publisher, bool rece
     publisher->due_us = 0;
 }
 
-void wire_publisher_bind(struct wire_publisher *publisher, bool is_bound)
+void wire_publisher_bind(struct wire_publisher *publisher, uint32_t keyspace_events, bool is_bound)
 {
-    if (is_bound != publisher->is_bound)
+    if (is_bound != publisher->is_bound || keyspace_events != publisher->keyspace_events)
         publisher->due_us = publisher->asked_us = 0;
+    publisher->keyspace_events = keyspace_events;
     publisher->is_bound = is_bound;
 }
 
 const struct wire_session *wire_publisher_session(const struct wire_publisher *publisher)
 {
     return &publisher->session;
+}
+
+uint64_t wire_publisher_catch_up(struct wire_publisher *publisher)
+{
+    publisher->due_us = 0;
+    return publisher->last_us + 1;
 }
 
 /* ---- Messages ---- */
@@ -140,7 +150,8 @@ uint64_t wire_publisher_add(struct wire_publisher *publisher, struct wire_publis
 
 void wire_publisher_lose_events(struct wire_publisher *publisher)
 {
-    (void)wire_publisher_add(publisher, wire_lost_events());
+    if (publisher->queue.size == 0 || publisher->lost_events_mark != publisher->added)
+        publisher->lost_events_mark = wire_publisher_add(publisher, wire_lost_events());
 }
 
 bool wire_publisher_has_ended(const struct wire_publisher *publisher, uint64_t mark)
@@ -323,7 +334,7 @@ static void session_end(struct wire_publisher *publisher, bool is_down)
 
 static bool has_work(const struct wire_publisher *publisher)
 {
-    return publisher->receives || publisher->is_bound || publisher->may_be_bound ||
+    return publisher->receives || publisher->keyspace_events != 0 || publisher->may_be_bound ||
            publisher->ticket_count > 0 || publisher->taken < publisher->added ||
            publisher->unanswered_us != BASE_NEVER;
 }
@@ -357,6 +368,7 @@ static void submission_make(struct wire_publisher *publisher, uint64_t now_us,
     out->submit.wants_repeat = publisher->wants_repeat;
     out->submit.receives = publisher->receives;
     out->submit.is_bound = publisher->is_bound;
+    out->submit.keyspace_events = publisher->keyspace_events;
     publisher->may_be_bound |= publisher->is_bound;
     if (has_batch)
         publisher->batch_asked_us = publisher->asked_us;
@@ -489,6 +501,8 @@ bool wire_publisher_take(struct wire_publisher *publisher, uint32_t node,
     }
     if (node != publisher->target)
         session->lease_until_us = 0;
+    if (!session->is_open && publisher->attempt > 1)
+        session->settled_us = now_us + SETTLE_US;
     publisher->session_id = answer->session;
     publisher->target = session->node = node;
     session->is_open = true;
@@ -505,5 +519,8 @@ bool wire_publisher_take(struct wire_publisher *publisher, uint32_t node,
         if (ticket != NULL && ticket->state == ASKED)
             ticket->state = GRANTED;
     }
-    return messages_take(publisher, answer);
+    bool continues = messages_take(publisher, answer);
+    if (answer->position <= publisher->position && answer->asked_us > session->caught_up)
+        session->caught_up = answer->asked_us;
+    return continues;
 }

@@ -36,8 +36,9 @@ void wire_publisher_free(struct wire_publisher *publisher);
 
 /* Whether it takes messages. Only a new session can begin to do so. */
 void wire_publisher_receive_messages(struct wire_publisher *publisher, bool receives);
-/* A bound publisher may owe messages at any time. If it falls silent, the sequencer reports them lost. */
-void wire_publisher_bind(struct wire_publisher *publisher, bool is_bound);
+/* Only for a node. While its setting of keyspace notifications is not 0, it keeps a session. A bound node may owe events at
+ * any time. If it falls silent, the sequencer reports them lost. */
+void wire_publisher_bind(struct wire_publisher *publisher, uint32_t keyspace_events, bool is_bound);
 
 /* ---- Tickets ---- */
 
@@ -49,7 +50,7 @@ uint64_t wire_publisher_ask(struct wire_publisher *publisher, struct base_builde
 uint64_t wire_publisher_ask_to_pass(struct wire_publisher *publisher, struct base_builder *keys);
 /* Asks for the ticket of a shard's leader. It excludes only the other leaders of that shard. */
 uint64_t wire_publisher_ask_to_lead(struct wire_publisher *publisher, uint32_t group);
-/* Whether the owner of the ticket may commit. It also may while no sequencer answers: its messages are then lost. */
+/* Whether the ticket is granted or lost. While no sequencer answers, it is lost at once. */
 bool wire_publisher_may_commit(const struct wire_publisher *publisher, uint64_t ticket);
 /* Whether the end of a session has taken the ticket away. The messages of its commit must be added as lost. */
 bool wire_publisher_has_lost(const struct wire_publisher *publisher, uint64_t ticket);
@@ -75,15 +76,20 @@ bool wire_publisher_is_drained(const struct wire_publisher *publisher);
 
 struct wire_session {
     bool is_open;
-    bool is_down;    /* No sequencer has answered for seconds. */
+    bool is_down; /* No sequencer has answered for seconds. */
+    /* After a session has failed, the other publishers will have reported their losses by then. */
+    uint64_t settled_us;
     uint32_t node;   /* The sequencer. 0: it is not known. */
     uint64_t spread; /* As in the message Sequenced. */
     /* Until then, the sums of topics from `node` have all confirmed subscriptions. */
     uint64_t lease_until_us;
+    uint64_t caught_up;  /* See wire_publisher_catch_up. */
     uint64_t lost_count; /* Messages that were added as lost, or became so. */
 };
 
 const struct wire_session *wire_publisher_session(const struct wire_publisher *publisher);
+/* Asks the sequencer at once. When `caught_up` has reached the result, the router has all messages from before this call. */
+uint64_t wire_publisher_catch_up(struct wire_publisher *publisher);
 
 /* ---- The network ---- */
 

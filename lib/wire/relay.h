@@ -28,6 +28,7 @@ enum wire_item_kind {
     /* Only for the sequencer. The channel is the u64 number of a ticket. The text has its keys, or is empty for all keys. */
     WIRE_TICKET_ASKED,
     WIRE_TICKET_RETURNED,
+    WIRE_LEADER_REPLACED, /* The same. The channel is the u64 id of the node that has led a shard before the publisher. */
     WIRE_ITEM_KINDS,
 };
 

@@ -262,6 +262,8 @@ struct router_connection {
     struct router_subscriber subscriber;
     /* Not 0: its output waits until the other routers have this version of the router's topics. */
     uint64_t held_version, held_us;
+    /* Its UNSUBSCRIBE waits for this mark of wire_publisher_catch_up (0: none does), and when the last such wait ended. */
+    uint64_t catch_up_mark, caught_up_us;
     struct router_link in_held;
     struct router_question *question; /* remote.h */
     bool is_monitor;                  /* MONITOR. */
@@ -376,6 +378,7 @@ struct router {
     struct router_subscriptions subscriptions;
     struct router_relay *relay;
     bool subscribers_wait, publishers_wait; /* Such connections may have ROUTER_WAIT_RELAY. */
+    uint64_t catch_up_mark;                 /* The lowest one of all connections, or 0. */
     struct router_list held;                /* Items: the connections that have a held_version. */
     struct router_list monitors;            /* Items: the connections that have sent MONITOR. */
 

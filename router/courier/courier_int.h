@@ -73,6 +73,7 @@ struct router_request {
     uint8_t queue;                 /* enum router_queue, while it is THROTTLED. */
     uint8_t lane_kind;             /* enum router_lane_kind, by its operations alone. */
     bool writes;                   /* An operation may change something. */
+    uint32_t published_events;     /* See router_notifications_published. */
     struct value_cost cost;        /* The cost of its operations, if it is not whole. */
     /* The request was sent, and contains its last time (docs/understand/writes.md#retries). Its bytes
      * never change again, since all copies must be equal. */
@@ -413,6 +414,8 @@ struct router_time {
     uint64_t told_us;        /* The last result of router_courier_time_us. */
 };
 
+struct wire_session;
+
 struct router_courier {
     const struct base_allocator *allocator;
     struct router_courier_config config;
@@ -441,6 +444,11 @@ struct router_courier {
     size_t map_refreshed;   /* Subscriptions so far. Chooses the node for the next one. */
     uint32_t map_ask_node;  /* A node with a newer map; 0: none is known. */
     uint64_t map_ask_at_us; /* When that node may be asked. */
+
+    /* notifications.c */
+    const struct wire_session *session; /* With the sequencer. NULL: the owner has no relay. */
+    uint32_t former_events;             /* The setting of the map before. */
+    uint64_t former_events_until_us;
 
     struct router_users_copy users;
 

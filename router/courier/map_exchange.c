@@ -59,6 +59,7 @@ static void map_adopt(struct router_courier *courier, struct router_map *map)
     struct router_map *old = courier->map;
     struct router_group **former = courier->groups;
     size_t former_count = courier->group_count;
+    router_notifications_follow_map(courier, map);
     courier->map = map;
     router_paths_follow_map(courier);
     struct router_group **groups =

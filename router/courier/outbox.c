@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/wire/bundle.h"
 #include "lib/wire/forward.h"
+#include "router/courier/notifications.h"
 
 bool router_courier_knows_access(const struct router_courier *courier)
 {
@@ -157,17 +158,19 @@ static void part_write(struct router_courier *courier, struct router_part *part,
     head.request_count = part->count;
     head.question = part->question;
     part->takes_claim = false;
+    const struct router_request *request = part->first;
+    for (uint32_t i = 0; i < part->count; i++, request = request->next) {
+        head.muted_events |=
+            router_notifications_muted(courier, request->published_events, request->writes);
+        if (!router_request_is_large(request))
+            base_builder_append(&courier->payloads, base_builder_bytes(&request->bytes));
+    }
     if (is_bundled) {
         head.takes_bundles = false; /* The bundle shows it. */
         head.payload_size = (uint32_t)part->size;
         wire_bundle_add_part(&courier->bodies, &head.base);
     } else {
         wire_bundle_append(&courier->bodies, &head.base);
-    }
-    const struct router_request *request = part->first;
-    for (uint32_t i = 0; i < part->count && !router_request_is_large(request); i++) {
-        base_builder_append(&courier->payloads, base_builder_bytes(&request->bytes));
-        request = request->next;
     }
 }
 

@@ -29,6 +29,7 @@ struct router_relay *router_relay_new(struct router_courier *courier)
     struct router_relay *relay = base_alloc_zero(courier->allocator, sizeof(*relay));
     relay->courier = courier;
     relay->publisher = wire_publisher_new(courier->allocator, courier->config.client);
+    courier->session = wire_publisher_session(relay->publisher);
     relay->ready_at_us = BASE_NEVER;
     relay->batch = relay->queue = base_builder_empty(courier->allocator);
     for (size_t i = 0; i < RELAYS_MAX; i++)
@@ -154,7 +155,6 @@ void router_relay_publish(struct router_relay *relay, const struct wire_publishe
 {
     size_t size = wire_published_size(message);
     relay->due_us = 0;
-    relay->has_blind_message |= relay->courier->map == NULL && !message->is_for_clients;
     if (relay->queue.size + size > QUEUE_SIZE_MAX)
         relay->counters.messages_dropped++;
     else
@@ -303,6 +303,11 @@ bool router_relay_is_sequenced(const struct router_relay *relay)
     return relay->courier->map != NULL && relay->courier->map->feature_level >= CLUSTER_LEVEL_SAFE;
 }
 
+bool router_relay_cannot_publish(const struct router_relay *relay)
+{
+    return relay->courier->map == NULL || wire_publisher_session(relay->publisher)->is_down;
+}
+
 struct wire_publisher *router_relay_publisher(const struct router_relay *relay)
 {
     return relay->publisher;
@@ -313,25 +318,13 @@ void router_relay_note_write(struct router_relay *relay)
     relay->has_blind_write |= relay->courier->map == NULL;
 }
 
-/* Messages from before the first map would pass the sequencer by, and writes of that time have no events. */
-static void blind_work_lose(struct router_relay *relay)
-{
-    if (router_relay_is_sequenced(relay) && relay->has_blind_message) {
-        messages_drop(relay, &relay->batch);
-        messages_drop(relay, &relay->queue);
-        (void)wire_publisher_add(relay->publisher, (struct wire_published){.kind = WIRE_LOST_ALL});
-    } else if (router_relay_is_sequenced(relay) &&
-               router_notifications_are_on(relay->courier->map, UINT32_MAX)) {
-        wire_publisher_lose_events(relay->publisher);
-    }
-    relay->has_blind_write = relay->has_blind_message = false;
-}
-
 uint64_t router_relay_send(struct router_relay *relay)
 {
     const struct router_courier *courier = relay->courier;
-    if ((relay->has_blind_write || relay->has_blind_message) && courier->map != NULL)
-        blind_work_lose(relay);
+    if (relay->has_blind_write && router_relay_is_sequenced(relay) &&
+        router_notifications_are_on(courier->map, WIRE_KEYSPACE_OF_COMMAND))
+        wire_publisher_lose_events(relay->publisher);
+    relay->has_blind_write &= courier->map == NULL;
     uint64_t at_us = send_to_relays(relay);
     struct wire_submission submission;
     if (!router_relay_is_sequenced(relay))

@@ -39,6 +39,8 @@ void router_relay_free(struct router_relay *relay);
 
 /* Whether the cluster has a sequencer, as far as the router knows. */
 bool router_relay_is_sequenced(const struct router_relay *relay);
+/* Whether messages have no way to go: the router has no map, or has given up on the sequencer. */
+bool router_relay_cannot_publish(const struct router_relay *relay);
 struct wire_publisher *router_relay_publisher(const struct router_relay *relay);
 
 /* Whether the queue is short. If not, publishers that can wait should do so. */

@@ -39,9 +39,9 @@ struct router_relay {
     uint64_t due_us, seen_version, seen_map_version;
 
     struct wire_publisher *publisher;
-    uint64_t echoed_us;                      /* The question that the last SEQUENCED has named. */
-    uint64_t counted_losses;                 /* The part of its lost_count that `counters` has. */
-    bool has_blind_write, has_blind_message; /* They have begun before the first map. */
+    uint64_t echoed_us;      /* The question that the last SEQUENCED has named. */
+    uint64_t counted_losses; /* The part of its lost_count that `counters` has. */
+    bool has_blind_write;    /* A write has begun before the first map, and so has no events. */
 
     /* Publishing through a relay. */
     struct base_builder batch; /* Waits for its answer. Its bytes never change. */

@@ -7,6 +7,7 @@
 #include "lib/base/hlc.h"
 #include "lib/base/mutant.h"
 #include "lib/base/prefetch.h"
+#include "router/courier/notifications.h"
 #include "router/courier/state.h"
 #include "router/courier/waits.h"
 
@@ -163,6 +164,7 @@ struct router_request *router_request_new(struct router_courier *courier, uint64
     request->cost = router_cost_begin(courier);
     request->created_us = courier->now_us;
     request->is_light = courier->adds_light;
+    request->published_events = router_notifications_published(courier);
     request->slow_at_us = router_waits_slow_at_us(courier);
     request->deadline_us = deadline_us;
     request->serial = ++courier->serial_last;

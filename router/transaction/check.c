@@ -89,7 +89,8 @@ static void phase_check(const struct router_batch *batch)
     case ROUTER_PHASE_COUNT:
         break;
     case ROUTER_PHASE_ASKING:
-        TORC_ASSERT((batch->publishing.tickets[0] != 0) != batch->publishing.probes);
+        TORC_ASSERT((batch->publishing.tickets[0] != 0) != batch->publishing.probes ||
+                    batch->publishing.is_stopped);
         break;
     case ROUTER_PHASE_DIRECT:
     case ROUTER_PHASE_ROUND:

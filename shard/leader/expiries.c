@@ -8,15 +8,10 @@
 /* A former leader that is cut off never learns what became of its entries, and its ticket holds writers up. */
 enum { GIVE_UP_MS = 3000, PREDECESSOR_WAIT_MS = GIVE_UP_MS + 1000 };
 
-bool shard_expiries_are_on(const struct cluster_map *map)
-{
-    return map->feature_level >= CLUSTER_LEVEL_SAFE &&
-           wire_keyspace_is_on(map->keyspace_events, WIRE_KEYSPACE_OF_EXPIRY);
-}
-
 static bool is_on(const struct shard_expiries *expiries)
 {
-    return expiries->publisher != NULL && shard_expiries_are_on(expiries->map);
+    return expiries->publisher != NULL && expiries->map->feature_level >= CLUSTER_LEVEL_SAFE &&
+           wire_keyspace_is_on(expiries->map->keyspace_events, WIRE_KEYSPACE_OF_EXPIRY);
 }
 
 /* Whether writes have events too, which must not pass those of expiries. */
@@ -122,10 +117,28 @@ void shard_expiries_follow(struct shard_expiries *expiries, const struct consens
     shard_ticket_follow(expiries, now_ms);
 }
 
+/* The predecessor may have served without a sequencer, and may never come back. Only the sequencer can tell. */
+static void predecessor_name(const struct shard_expiries *expiries)
+{
+    struct shard_machine_info info;
+    uint8_t name[sizeof(uint64_t)];
+    shard_machine_info(expiries->machine, &info);
+    if (expiries->publisher == NULL || expiries->map->feature_level < CLUSTER_LEVEL_SAFE ||
+        !wire_keyspace_exceeds(expiries->map->keyspace_events, 0) ||
+        info.barrier.node == expiries->generation.node)
+        return;
+    base_put_le64(name, info.barrier.node);
+    (void)wire_publisher_add(expiries->publisher,
+                             (struct wire_published){.kind = WIRE_LEADER_REPLACED,
+                                                     .channel = base_bytes_of(name, sizeof(name))});
+}
+
 void shard_expiries_applying(struct shard_expiries *expiries, const struct shard_apply *apply)
 {
     bool is_own = apply->barrier.node == expiries->generation.node &&
                   apply->barrier.incarnation == expiries->generation.incarnation;
+    if (is_own && !apply->effective)
+        predecessor_name(expiries);
     expiries->is_replaced = base_generation_compare(apply->barrier, expiries->generation) > 0;
     struct base_builder *list =
         apply->slot == expiries->ticket_slot ? &expiries->removed : &expiries->met;

@@ -50,8 +50,6 @@ struct shard_expiries {
     uint64_t lost_slot;      /* The last entry of such a time, if that is not published yet. */
 };
 
-bool shard_expiries_are_on(const struct cluster_map *map);
-
 /* Asks for a ticket on the keys of a request that removes them. False: it needs none. */
 bool shard_expiries_ask(struct shard_expiries *expiries, struct base_bytes request);
 bool shard_expiries_may_remove(const struct shard_expiries *expiries);

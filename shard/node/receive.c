@@ -196,6 +196,8 @@ static bool receive_part(struct shard_node *node, const struct node_sender *send
         return false;
     }
     node_note_request(core);
+    if (access_role_writes(sender->role)) /* A key that may only read must not close subscribers. */
+        node_pubsub_note_muted(node->pubsub, part->muted_events);
     core->counters.requests += part->request_count;
     struct shard_request_batch batch = {.route = sender->route,
                                         .sequence = part->sequence,

@@ -3,7 +3,7 @@
  * earlier life (docs/understand/messages.md, "Messages"). A repeated vote or request would count
  * twice. lib/wire/dedup.c keeps this rule.
  *
- * HELLO and MAP_REQUEST are left out: they change nothing, so receivers accept them again.
+ * HELLO, MAP_REQUEST and ACCESS_REQUEST are left out: they only ask, so receivers accept them again.
  */
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
@@ -38,7 +38,7 @@ void check_delivery(struct sim *sim, struct sim_packet *packet,
     const struct sim_head *head = &packet->head;
     if (head->from == SIM_TOOL || envelope->type == WIRE_TYPE_HELLO ||
         envelope->type == WIRE_TYPE_MAP_REQUEST || envelope->type == WIRE_TYPE_INIT ||
-        is_stranger(sim, head))
+        envelope->type == WIRE_TYPE_ACCESS_REQUEST || is_stranger(sim, head))
         return;
     uint64_t taker = sim_route(head->to, life);
     if (packet->taken == taker && !has_twin(sim, packet, envelope))

@@ -230,6 +230,7 @@ void network_deliver(struct sim *sim, struct sim_packet *packet)
 {
     if ((sim->cut[packet->head.from][packet->head.to] && !is_guarded(sim, &packet->head)) ||
         packet->is_dropped || recover_drops(sim, &packet->head) ||
+        messages_drop(sim, &packet->head, packet->bytes[5]) ||
         fault_delays_handshake(sim, &packet->head, packet->bytes[5])) {
         sim->coverage->messages_lost++;
         sim_trace(sim, "cut", packet->head.to, packet->head.from, packet->bytes[5], packet->size);

@@ -69,7 +69,8 @@ static struct router_courier_config courier_config(struct sim *sim, const struct
     config.sends_reports = sim->options.narrowing.partial;
     config.witness = check_confirm_used;
     config.witness_context = sim;
-    config.fetches_users = false; /* No simulated client logs in. */
+    /* No simulated client logs in, but CONFIG SET takes the same way as a change of users. */
+    config.fetches_users = messages_change_setting(sim) && router->index == 0;
     return config;
 }
 

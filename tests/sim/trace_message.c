@@ -280,7 +280,9 @@ static void print_transaction(const struct sim *sim, const struct sim_head *head
 static void print_items(struct base_bytes items)
 {
     for (struct wire_published item; wire_published_next(&items, &item);) {
-        if (item.kind >= WIRE_TICKET_ASKED)
+        if (item.kind == WIRE_LEADER_REPLACED)
+            printf(", succeeds n%llu", (unsigned long long)base_get_le64(item.channel.data));
+        else if (item.kind >= WIRE_TICKET_ASKED)
             printf(", %s ticket %llu", item.kind == WIRE_TICKET_ASKED ? "wants" : "returns",
                    (unsigned long long)base_get_le64(item.channel.data));
         else

@@ -43,9 +43,11 @@ static bool lacks_session(const struct router *router)
     return router_relay_is_sequenced(router->relay) && !session_of(router)->is_open;
 }
 
+/* A subscriber that came back right after a failure would be closed again, by each publisher's report of its losses. */
 static bool subscribers_must_wait(const struct router *router)
 {
     return !router_relay_is_listening(router->relay) ||
+           router->now_us < session_of(router)->settled_us ||
            (lacks_session(router) && !session_of(router)->is_down);
 }
 
@@ -63,7 +65,31 @@ static bool publishes(const struct router_command *command)
     return (command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0;
 }
 
-static enum router_wait wait_of(struct router *router, const struct router_connection *connection,
+static bool has_caught_up(const struct router *router, uint64_t mark)
+{
+    return session_of(router)->caught_up >= mark || !session_of(router)->is_open ||
+           router->draining;
+}
+
+/* Messages that were published before an UNSUBSCRIBE may still be on their way. Commands of one turn share the wait. */
+static bool must_catch_up(struct router *router, struct router_connection *connection)
+{
+    if (router_subscriber_count(&connection->subscriber) == 0 ||
+        connection->caught_up_us == router->now_us)
+        return false;
+    if (connection->catch_up_mark == 0)
+        connection->catch_up_mark = wire_publisher_catch_up(router_relay_publisher(router->relay));
+    if (has_caught_up(router, connection->catch_up_mark)) {
+        connection->catch_up_mark = 0;
+        connection->caught_up_us = router->now_us;
+        return false;
+    }
+    if (router->catch_up_mark == 0 || connection->catch_up_mark < router->catch_up_mark)
+        router->catch_up_mark = connection->catch_up_mark;
+    return true;
+}
+
+static enum router_wait wait_of(struct router *router, struct router_connection *connection,
                                 const struct router_command *command)
 {
     /* Messages overtake replies that wait for their turn, so the replies to SUBSCRIBE and HELLO must not be among those. */
@@ -84,6 +110,8 @@ static enum router_wait wait_of(struct router *router, const struct router_conne
     /* Otherwise a client that keeps subscribing would never get its output. */
     if (connection->held_version != 0 && connection->held_us != router->now_us &&
         changes_subscriptions(command))
+        return ROUTER_WAIT_RELAY;
+    if (changes_subscriptions(command) && !subscribes(command) && must_catch_up(router, connection))
         return ROUTER_WAIT_RELAY;
     return ROUTER_WAIT_NOTHING;
 }
@@ -106,7 +134,8 @@ bool router_pubsub_intercepts(struct router *router, struct router_connection *c
         return true;
     }
     connection->wait = wait_of(router, connection, command);
-    bool fails = (subscribes(command) || publishes(command)) && session_of(router)->is_down;
+    bool fails = publishes(command) ? router_relay_cannot_publish(router->relay)
+                                    : subscribes(command) && session_of(router)->is_down;
     if (connection->wait == ROUTER_WAIT_NOTHING && !fails)
         return false;
     *ret_begun = connection->wait != ROUTER_WAIT_NOTHING
@@ -151,10 +180,11 @@ static void topic_deliver(struct router *router, const struct router_topic *topi
         const struct router_subscriber *subscriber = at->item;
         struct router_connection *connection = subscriber->connection;
         struct base_builder *out = &connection->output;
+        if (message->kind !=
+            WIRE_MESSAGE) /* The notice of a loss has no text, and so may lack its key. */
+            subscriber_close(router, connection);
         if (router->cluster_port != NULL && !is_for_port(router, connection, message))
             continue;
-        if (message->kind != WIRE_MESSAGE)
-            subscriber_close(router, connection);
         if (!router_push_fits(router, connection, size))
             continue;
         router_reply_push(out, connection->protocol, by_pattern ? 4 : 3);
@@ -387,6 +417,7 @@ void router_pubsub_receive(struct router *router, const struct wire_envelope *en
 static void waiting_resume(struct router *router)
 {
     router->publishers_wait = router->subscribers_wait = false;
+    router->catch_up_mark = 0;
     router_connections_resume(router, ROUTER_WAIT_RELAY);
 }
 
@@ -433,10 +464,13 @@ uint64_t router_pubsub_send(struct router *router)
     at_us = base_earlier(at_us, router_relay_send(router->relay));
     if (subscribers_close(router) || session_of(router)->is_down != was_down)
         at_us = router->now_us;
+    if (router->subscribers_wait && router->now_us < session_of(router)->settled_us)
+        at_us = base_earlier(at_us, session_of(router)->settled_us);
     if (router->held.count > 0)
         at_us = base_earlier(at_us, held_release(router));
     if ((router->subscribers_wait &&
          (!subscribers_must_wait(router) || router_courier_awaits_upgrade(router->courier))) ||
+        (router->catch_up_mark != 0 && has_caught_up(router, router->catch_up_mark)) ||
         (router->publishers_wait && !publishers_must_wait(router) &&
          !router_relay_awaits_others(router->relay))) {
         waiting_resume(router);

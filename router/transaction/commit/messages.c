@@ -8,6 +8,8 @@
 
 /* A batch that holds locks or a ticket may wait for a commit that waits for it. So after this time it begins again. */
 enum { GIVE_WAY_US = 100 * 1000 };
+/* A session with a ticket has ended so long after the router has given it up. The clocks may differ in their rates. */
+enum { SESSION_END_US = WIRE_TICKET_SILENT_MS * 1100 };
 
 static struct wire_publisher *publisher_of(const struct router *router)
 {
@@ -38,6 +40,36 @@ static void wait_end(struct router_batch *batch)
 
 /* ---- Tickets ---- */
 
+static bool has_lost_ticket(const struct router_batch *batch)
+{
+    bool has_lost = false;
+    for (size_t i = 0; i < ROUTER_TICKETS_MAX; i++)
+        has_lost |=
+            wire_publisher_has_lost(publisher_of(batch->router), batch->publishing.tickets[i]);
+    return has_lost;
+}
+
+/* A router may die before it can report a loss. So a batch whose ticket is lost begins again. Without a sequencer it
+ * commits only if all its messages are keyspace notifications, whose loss the nodes report (Request.muted_events). */
+static bool must_not_commit(const struct router_batch *batch)
+{
+    if (!router_relay_cannot_publish(batch->router->relay))
+        return has_lost_ticket(batch);
+    const struct router_transaction *at = batch->first;
+    while (at != NULL && (!at->has_publish || at->is_void))
+        at = at->next_in_batch;
+    return at != NULL;
+}
+
+/* The next router_messages_turn ends the run. */
+static bool stops(struct router_batch *batch)
+{
+    batch->publishing.is_stopped = must_not_commit(batch);
+    if (batch->publishing.is_stopped)
+        wait_begin(batch, BASE_NEVER);
+    return batch->publishing.is_stopped;
+}
+
 static bool holds_something(const struct router_batch *batch)
 {
     return batch->publishing.tickets[0] != 0 || batch->staging != NULL;
@@ -66,7 +98,7 @@ static bool ask(struct router_batch *batch, struct base_builder *keys)
     bool holds = holds_something(batch);
     if (keys->size == 0 || own->probes) {
         base_builder_fini(keys);
-        return own->probes;
+        return own->probes || stops(batch);
     }
     own->tickets[own->tickets[0] != 0] =
         holds ? wire_publisher_ask_to_pass(publisher, keys) : wire_publisher_ask(publisher, keys);
@@ -127,7 +159,7 @@ bool router_messages_ask_after_run(struct router_batch *batch)
         at->publishes |= at->messages.size > 0 && !at->is_void;
         publishes |= needs_ticket(at) && at->messages.size > 0 && !at->is_void;
     }
-    if (!publishes || !router_relay_is_sequenced(batch->router->relay))
+    if (!publishes || is_below_level(batch->router))
         return false;
     for (size_t i = batch->publishing.covered_count; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
@@ -160,8 +192,8 @@ static void publish(struct router_batch *batch, bool is_lost)
     struct router_publishing *own = &batch->publishing;
     TORC_ASSERT(!own->has_published);
     own->has_published = true;
-    for (size_t i = 0; i < ROUTER_TICKETS_MAX; i++)
-        is_lost |= wire_publisher_has_lost(publisher_of(batch->router), own->tickets[i]);
+    own->had_ticket = own->tickets[0] != 0;
+    is_lost |= has_lost_ticket(batch);
     for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         struct base_bytes rest = base_builder_bytes(&at->messages);
         for (struct wire_published message; !at->is_void && wire_published_next(&rest, &message);) {
@@ -188,17 +220,26 @@ void router_messages_lose(struct router_batch *batch)
     publish(batch, true /* is_lost */);
 }
 
-/* Any other transaction has taken effect, so it must not get an error. */
-static void publish_commands_fail(const struct router_batch *batch)
+/* Success promises that no later message passes these. So a PUBLISH without a ticket fails. It has had no other effect.
+ * A transaction with a ticket has committed, and must not get an error. Returns whether there is one: it must wait until the
+ * sequencer has ended the ticket's session, and so has reported the loss. */
+static bool publishers_fail(const struct router_batch *batch)
 {
+    bool has_committed = false;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-        if (at->messages.size == 0 || (at->call->command->flags & ROUTER_FLAG_AFTER_COMMIT) == 0)
+        if (at->messages.size == 0 || !at->has_publish || at->is_void)
             continue;
+        if (batch->publishing.had_ticket && !at->is_pipelined) {
+            has_committed = true;
+            continue;
+        }
+        at->is_void = at->is_exec; /* Its reply is no array. */
         at->reply.size = 0;
         router_reply_error(&at->reply,
                            "UNKNOWN the leader of shard 0 has not confirmed the message; "
                            "subscribers that have missed it lose their connections");
     }
+    return has_committed;
 }
 
 bool router_messages_hold(struct router_batch *batch)
@@ -213,10 +254,13 @@ bool router_messages_hold(struct router_batch *batch)
         wait_begin(batch, BASE_NEVER);
         return true;
     }
-    if (wire_publisher_has_failed(publisher, own->mark))
-        publish_commands_fail(batch);
+    if (wire_publisher_has_failed(publisher, own->mark) && publishers_fail(batch) &&
+        wire_publisher_session(publisher)->is_down) {
+        own->replies_at_us = batch->router->now_us + SESSION_END_US;
+        wait_begin(batch, own->replies_at_us);
+    }
     own->mark = 0;
-    return false;
+    return own->waits;
 }
 
 /* ---- Waiting ---- */
@@ -225,10 +269,11 @@ static bool is_over(const struct router_batch *batch)
 {
     const struct wire_publisher *publisher = publisher_of(batch->router);
     const struct router_publishing *own = &batch->publishing;
-    return own->has_published
-               ? wire_publisher_has_ended(publisher, own->mark)
-               : wire_publisher_may_commit(publisher, own->tickets[own->tickets[1] != 0]) ||
-                     is_below_level(batch->router);
+    if (own->has_published)
+        return wire_publisher_has_ended(publisher, own->mark) &&
+               batch->router->now_us >= own->replies_at_us;
+    return own->is_stopped || is_below_level(batch->router) ||
+           wire_publisher_may_commit(publisher, own->tickets[own->tickets[1] != 0]);
 }
 
 void router_messages_turn(struct router *router)
@@ -240,7 +285,13 @@ void router_messages_turn(struct router *router)
         next = at->next;
         if (!has_ended && router->now_us < batch->publishing.until_us)
             continue;
-        if (!has_ended && router->now_us < batch->deadline_us)
+        bool has_stopped = has_ended && !batch->publishing.has_published &&
+                           (batch->publishing.is_stopped || must_not_commit(batch));
+        has_ended &= !has_stopped;
+        if (has_stopped && router_relay_cannot_publish(router->relay))
+            router_batch_time_out(batch,
+                                  "messages need the leader of shard 0, which does not answer");
+        else if (!has_ended && router->now_us < batch->deadline_us)
             batch->conflicts = true;
         else if (!has_ended)
             router_batch_time_out(batch, "its messages have waited for those of other transactions "

@@ -96,8 +96,10 @@ struct router_publishing {
     bool
         checks_reads; /* It has read other rows, so even a commit without writes must check them. */
     bool probes;      /* It waits for a shard's leader before it asks. */
-    bool has_published;
-    uint64_t mark; /* The replies wait for the messages up to here. */
+    bool is_stopped;  /* It lacks a ticket or a sequencer, and its run is about to end. */
+    bool has_published, had_ticket;
+    uint64_t mark;          /* The replies wait for the messages up to here, */
+    uint64_t replies_at_us; /* and until then. */
     bool waits;
     uint64_t until_us;
     struct router_link link;

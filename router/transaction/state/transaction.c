@@ -291,7 +291,8 @@ static void analyse(struct router *router, struct router_transaction *transactio
             router_track_keys(router, transaction->call, statement->command, statement->args,
                               statement->arg_count);
         transaction->traits |= traits_of(router, statement, transaction->is_exec);
-        transaction->publishes |= (statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0;
+        transaction->has_publish |= (statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0;
+        transaction->publishes |= transaction->has_publish;
         transaction->code_needs |= code_needs_of(statement->command);
         if (statement->command->code != NULL)
             code_claim(router, transaction);
@@ -602,6 +603,7 @@ void router_transaction_publish(struct router *router, struct router_transaction
         return;
     }
     wire_published_append(&transaction->messages, &message);
+    transaction->has_publish = true;
     router_reply_integer(out, (int64_t)router_pubsub_receivers(router, connection, &message));
 }
 

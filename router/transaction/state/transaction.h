@@ -95,7 +95,8 @@ struct router_transaction {
     bool
         expects_small_values; /* So it lacks ROUTER_RETURNS_VALUES, and shards refuse it if they are large. */
     bool publishes;           /* Its words show a PUBLISH, or an earlier run has had messages. */
-    bool has_ranges; /* Shards refuse it if one is beyond their budget. */
+    bool has_publish; /* Its words show a PUBLISH, or its script has run one. */
+    bool has_ranges;  /* Shards refuse it if one is beyond their budget. */
     /* For withdrawal.h: its words show that it has takes, and no other writes. Its commit was kept back. */
     bool only_takes, is_withdrawn;
     bool takes;             /* Its words show takes, whatever else it does. */

@@ -240,6 +240,7 @@ struct node_core {
     struct shard_node_counters counters;
     struct shard_records_budget records_budget;
     struct wire_publisher *publisher; /* The replicas publish their expiries through it. */
+    uint64_t events_gained_ms;        /* When a map last switched keyspace notifications on. */
     const char *fatal;
     uint64_t fatal_expected, fatal_found;
 

@@ -8,6 +8,7 @@
  * The result of an urgent change of the map is held too, until all nodes have that map. They push it to their routers.
  */
 #include "lib/access/lease.h"
+#include "lib/wire/keyspace.h"
 #include "shard/node/core/core.h"
 #include "shard/placement/placement.h"
 
@@ -16,7 +17,8 @@ enum {
     /* Beyond these two a result is dropped. Its sender repeats the change, which is harmless. */
     HELD_MAX = 1024,
     HELD_MS_MAX = 2 * ACCESS_LEASE_HOLD_MS,
-    URGENT_MS_MAX = 500, /* A node that is down must not make the change fail. */
+    /* A node that is down must not make the change fail. */
+    URGENT_MS_MAX = WIRE_KEYSPACE_NODE_GRACE_MS + WIRE_KEYSPACE_SENDER_GRACE_MS,
 };
 
 /* It outlasts its route: a router whose connection has broken still serves its clients. */
@@ -25,7 +27,7 @@ struct node_lease {
 };
 
 struct node_held_result {
-    uint64_t route, id, version, map_version, since_ms;
+    uint64_t route, id, version, map_version, since_ms, due_ms;
 };
 
 void node_leases_init(struct node_core *node)
@@ -115,7 +117,8 @@ void node_leases_hold_result(struct node_core *node, const struct shard_placemen
     access->held = base_array_reserve(node->allocator, access->held, &access->held_capacity,
                                       access->held_count + 1, sizeof(*access->held));
     access->held[access->held_count++] = (struct node_held_result){
-        result->route, result->id, result->users_version, result->urgent_version, node->now_ms};
+        result->route,          result->id,   result->users_version,
+        result->urgent_version, node->now_ms, node->now_ms + URGENT_MS_MAX};
 }
 
 static uint64_t obeyed_version_of(struct node_core *node, uint32_t id)
@@ -154,6 +157,14 @@ static bool has_spread(struct node_core *node, uint64_t version, bool announces)
     return has_all;
 }
 
+/* New keyspace notifications must reach the routers too. */
+static uint64_t grace_ms(const struct node_core *node, const struct node_held_result *held)
+{
+    bool is_new =
+        node->map.keyspace_events != 0 && held->since_ms < node->events_gained_ms + URGENT_MS_MAX;
+    return held->map_version != 0 && is_new ? WIRE_KEYSPACE_SENDER_GRACE_MS : 0;
+}
+
 /* A voter that lacks the version would fetch the whole record for each poll. It learns of that otherwise. */
 static void poll_voters(struct node_core *node)
 {
@@ -174,9 +185,10 @@ void node_leases_turn(struct node_core *node)
     size_t kept = 0;
     bool polls = node->now_ms >= node_leases_wake_at(node);
     for (size_t i = 0; i < access->held_count; i++) {
-        const struct node_held_result held = access->held[i];
-        if (is_obeyed(node, held.version) && (has_spread(node, held.map_version, polls) ||
-                                              node->now_ms >= held.since_ms + URGENT_MS_MAX))
+        struct node_held_result held = access->held[i];
+        if (has_spread(node, held.map_version, polls))
+            held.due_ms = base_earlier(held.due_ms, node->now_ms + grace_ms(node, &held));
+        if (is_obeyed(node, held.version) && node->now_ms >= held.due_ms)
             node_send_result(node, held.route, held.id, TORC_OK, "", node_place_leader(node));
         else if (node->now_ms < held.since_ms + HELD_MS_MAX)
             access->held[kept++] = held;

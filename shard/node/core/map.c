@@ -5,6 +5,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
+#include "lib/wire/keyspace.h"
 #include "ring/cluster/codec.h"
 #include "shard/node/core/core.h"
 
@@ -141,6 +142,8 @@ void node_take_map(struct node_core *node, const struct cluster_map *map)
     /* With an old map, a restarted node would serve nobody until it gets the raised one again. */
     bool raises_level = map->feature_level != node->map.feature_level;
     bool has_new_settings = map->settings.version != node->map.settings.version;
+    if (wire_keyspace_exceeds(map->keyspace_events, node->map.keyspace_events))
+        node->events_gained_ms = node->now_ms;
     if (node->map.version == 0)
         node_greet(node); /* The start knew no peer to wait for. */
     cluster_map_copy(&node->map, map);

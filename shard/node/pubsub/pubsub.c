@@ -83,6 +83,7 @@ struct node_pubsub *node_pubsub_new(struct node_core *node)
         pubsub->relay.serves_at_ms = pubsub->others_until_ms = BASE_NEVER;
     pubsub->sequencer = (struct shard_sequencer){
         .relay = &pubsub->relay,
+        .map = &node->map,
         .send = send_to,
         .context = pubsub,
         /* Tickets name their session by its id. The factor keeps a seed made of the same numbers from cancelling them. */
@@ -120,6 +121,15 @@ static uint32_t leader_node(const struct node_pubsub *pubsub)
 {
     struct consensus_info info;
     return node_replica_info(pubsub->node, CLUSTER_PLACEMENT_GROUP, &info) ? info.leader_node : 0;
+}
+
+/* The setting, or 0 if it has no events or the cluster has no sequencer. */
+static uint32_t events_of(const struct cluster_map *map)
+{
+    return map->feature_level >= CLUSTER_LEVEL_SAFE &&
+                   wire_keyspace_exceeds(map->keyspace_events, 0)
+               ? map->keyspace_events
+               : 0;
 }
 
 static void state_drop(struct node_pubsub *pubsub)
@@ -257,6 +267,8 @@ static void begin(struct node_pubsub *pubsub)
 {
     pubsub->owner = pubsub->generation;
     pubsub->has_begun = true;
+    shard_sequencer_follow_map(&pubsub->sequencer, events_of(&pubsub->node->map),
+                               pubsub->node->now_ms);
     pubsub->ask_at_ms = 0; /* The predecessor may wait for the news. */
 }
 
@@ -392,10 +404,20 @@ enum torc_status node_pubsub_receive(struct node_pubsub *pubsub, const struct no
     return is_valid ? TORC_OK : TORC_MALFORMED;
 }
 
-/* ---- The turn ---- */
+/* ---- Keyspace notifications ---- */
+
+/* The sender has no sequencer, or an old map. It may die before it can report the loss, so this node does. */
+void node_pubsub_note_muted(struct node_pubsub *pubsub, uint32_t muted_events)
+{
+    const struct node_core *node = pubsub->node;
+    if ((node->map.keyspace_events & muted_events) != 0 &&
+        wire_keyspace_is_on(events_of(&node->map), WIRE_KEYSPACE_OF_COMMAND) &&
+        node->now_ms >= node->events_gained_ms + WIRE_KEYSPACE_SENDER_GRACE_MS)
+        wire_publisher_lose_events(node->publisher);
+}
 
 /* No peer hears a node that has left the map. So one that may leave it counts only while it leads. */
-static bool may_owe_expiries(const struct node_pubsub *pubsub)
+static bool may_owe_events(const struct node_pubsub *pubsub)
 {
     const struct node_core *node = pubsub->node;
     const struct cluster_map_node *own = cluster_map_find_node(&node->map, node->config.id);
@@ -413,14 +435,18 @@ static bool may_owe_expiries(const struct node_pubsub *pubsub)
     return false;
 }
 
-/* Any write may meet an expired key, so a node can owe an event without a ticket. */
+/* ---- The turn ---- */
+
+/* Any write may meet an expired key or be muted, so a node can owe an event or a report without a ticket. */
 static void publisher_turn(struct node_pubsub *pubsub)
 {
     struct node_core *node = pubsub->node;
     struct wire_submission submission;
     uint32_t nodes[CLUSTER_REPLICAS_MAX];
-    wire_publisher_bind(node->publisher,
-                        shard_expiries_are_on(&node->map) && may_owe_expiries(pubsub));
+    const uint32_t events = events_of(&node->map);
+    wire_publisher_bind(node->publisher, events,
+                        events != 0 && (may_owe_events(pubsub) ||
+                                        wire_publisher_session(node->publisher)->is_down));
     if (wire_publisher_wake_at_us(node->publisher) > node->now_ms * 1000)
         return;
     const struct cluster_map_group *placement =
@@ -457,10 +483,10 @@ uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
         return BASE_NEVER;
     leadership_follow(pubsub);
     leadership_pass_on(pubsub);
-    publisher_turn(pubsub);
-    if (pubsub->map_version != node->map.version)
-        shard_sequencer_follow_map(&pubsub->sequencer, &node->map, node->now_ms);
+    if (pubsub->map_version != node->map.version && pubsub->owner.node == node->config.id)
+        shard_sequencer_follow_map(&pubsub->sequencer, events_of(&node->map), node->now_ms);
     pubsub->map_version = node->map.version;
+    publisher_turn(pubsub);
     uint64_t at_ms = ask(pubsub);
     if (is_sequencer(pubsub) && pubsub->sequencer.due_ms <= node->now_ms)
         shard_sequencer_turn(&pubsub->sequencer, node->now_ms);

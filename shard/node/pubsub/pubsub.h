@@ -23,6 +23,8 @@ void node_pubsub_free(struct node_pubsub *pubsub);
 enum torc_status node_pubsub_receive(struct node_pubsub *pubsub, const struct node_peer *peer,
                                      uint64_t route, const Torc__Wire__Relay *body,
                                      struct base_bytes payload) TORC_MUST_CHECK;
+/* Takes Request.muted_events of requests that the node has accepted. */
+void node_pubsub_note_muted(struct node_pubsub *pubsub, uint32_t muted_events);
 /* Call it after the replicas have run. Returns when it is due again. */
 uint64_t node_pubsub_turn(struct node_pubsub *pubsub);
 /* The monotonic clock has stood still, so a term may have ended unnoticed. */

@@ -17,7 +17,7 @@ void shard_sequencer_clear(struct shard_sequencer *sequencer)
     base_array_free(allocator, sequencer->sessions, &sequencer->capacity,
                     sizeof(*sequencer->sessions));
     sequencer->sessions = NULL;
-    sequencer->count = 0;
+    sequencer->count = sequencer->absence_count = sequencer->keyspace_events = 0;
     sequencer->stream.allocator = sequencer->tickets.granted.allocator = allocator;
     shard_tickets_fini(&sequencer->tickets);
     base_builder_fini(&sequencer->stream);
@@ -63,18 +63,9 @@ static void session_end(struct shard_sequencer *sequencer, struct shard_session 
                 session->state.is_bound;
     if (owes && !TORC_MUTANT(TICKET_LOSS_UNTOLD))
         wire_published_append(&sequencer->stream, &loss);
+    const struct shard_session ended = *session;
     *session = sequencer->sessions[--sequencer->count];
-}
-
-void shard_sequencer_follow_map(struct shard_sequencer *sequencer, const struct cluster_map *map,
-                                uint64_t now_ms)
-{
-    for (size_t i = 0; i < sequencer->count; i++) {
-        struct shard_session *at = &sequencer->sessions[i];
-        if (at->address.node != 0 && cluster_map_find_node(map, at->address.node) == NULL &&
-            now_ms < at->heard_ms + WIRE_TICKET_SILENT_MS)
-            at->state.is_bound = false;
-    }
+    shard_absence_begin(sequencer, &ended);
 }
 
 static bool holds_others_up(const struct shard_sequencer *sequencer,
@@ -222,18 +213,21 @@ static bool is_busy(const struct shard_sequencer *sequencer, uint64_t now_ms)
 }
 
 /* False: there is no room for one of its tickets. */
-static bool batch_take(struct shard_sequencer *sequencer, uint64_t session, struct base_bytes batch)
+static bool batch_take(struct shard_sequencer *sequencer, uint64_t session, struct base_bytes batch,
+                       uint64_t now_ms)
 {
     bool fits = true;
     for (struct wire_published item; wire_published_next(&batch, &item);) {
-        uint64_t ticket =
-            item.channel.size == sizeof(ticket) ? base_get_le64(item.channel.data) : 0;
+        uint64_t number =
+            item.channel.size == sizeof(number) ? base_get_le64(item.channel.data) : 0;
         if (item.kind < WIRE_TICKET_ASKED)
             wire_published_append(&sequencer->stream, &item);
         else if (item.kind == WIRE_TICKET_ASKED)
-            fits &= shard_tickets_add(&sequencer->tickets, session, ticket, item.text);
-        else if (ticket != 0)
-            (void)shard_tickets_remove(&sequencer->tickets, session, ticket);
+            fits &= shard_tickets_add(&sequencer->tickets, session, number, item.text);
+        else if (item.kind == WIRE_LEADER_REPLACED)
+            shard_absence_report(sequencer, (uint32_t)number, now_ms);
+        else if (number != 0)
+            (void)shard_tickets_remove(&sequencer->tickets, session, number);
     }
     return fits;
 }
@@ -273,14 +267,16 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
     session->state.asked_us = submit->asked_us;
     session->state.receives &= submit->receives;
     session->state.is_bound = submit->is_bound;
+    session->state.node = from.node;
     session->address = from;
     session->heard_ms = now_ms;
+    shard_absence_end(sequencer, session, submit);
     session->is_known = session->has_news = true;
     lease_renew(sequencer, session, now_ms, until_ms);
     if (submit->number != session->state.number + 1 || is_busy(sequencer, now_ms))
         return;
     session->state.number++;
-    if (!batch_take(sequencer, session->state.id, batch))
+    if (!batch_take(sequencer, session->state.id, batch, now_ms))
         session_end(sequencer, session);
 }
 

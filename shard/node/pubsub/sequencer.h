@@ -8,7 +8,8 @@
  * Invariants:
  *   1. The stream has all messages behind the confirmed position of each receiving session.
  *   2. A session that ends with a granted ticket on keys, or bound, leaves the notice of a loss in the stream.
- *   3. A router is told that its subscription is known only when each router with a lease has it in its sums.
+ *   3. While keyspace notifications are on, each node with keys has a session that knows the setting, or an absence.
+ *   4. A router is told that its subscription is known only when each router with a lease has it in its sums.
  */
 #ifndef TORC_SHARD_NODE_PUBSUB_SEQUENCER_H
 #define TORC_SHARD_NODE_PUBSUB_SEQUENCER_H
@@ -41,9 +42,19 @@ struct shard_session {
     size_t listener_at;   /* Where the relay probably has its topics. */
 };
 
-/* The owner sets the first four fields, zeroes the others, and calls shard_sequencer_clear. */
+/* A node that is cut off goes on serving, and may die with the knowledge of what it has lost. So the sequencer reports a
+ * loss when the node speaks again, when another node succeeds it as a leader, and when it has no keys any more. */
+struct shard_absence {
+    uint32_t node;
+    uint32_t
+        excused_incarnation; /* Not 0: the node had signed off, and its next start will tell what it has lost. */
+    uint64_t grace_until_ms; /* No subscriber can have missed an event before then. */
+};
+
+/* The owner sets the first five fields, zeroes the others, and calls shard_sequencer_clear. */
 struct shard_sequencer {
     struct shard_relay *relay; /* It has the topics of the routers. */
+    const struct cluster_map *map;
     void (*send)(void *context, struct shard_publisher_address to, const Torc__Wire__Relay *body,
                  struct base_bytes payload); /* It must copy the payload. */
     void *context;
@@ -51,6 +62,9 @@ struct shard_sequencer {
 
     struct shard_session *sessions;
     size_t count, capacity;
+    uint32_t keyspace_events; /* The setting that the nodes must have. */
+    struct shard_absence absences[CLUSTER_MAP_NODES_MAX];
+    size_t absence_count;
     struct shard_tickets tickets;
     struct base_builder stream;
     uint64_t first;  /* The position of the stream's first byte. */
@@ -68,14 +82,23 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
 /* Sends the answers and the messages. Call it from `due_ms` on, and set that to 0 when the relay's topics change. */
 void shard_sequencer_turn(struct shard_sequencer *sequencer, uint64_t now_ms);
 
-/* Call it with each new map. A node that has just left it alive owes nothing, but nobody hears it say so any more. */
-void shard_sequencer_follow_map(struct shard_sequencer *sequencer, const struct cluster_map *map,
-                                uint64_t now_ms);
-
 /* Tells a publisher that this node is not the sequencer. `leader` may be 0. */
 void shard_sequencer_redirect(const struct shard_sequencer *sequencer,
                               struct shard_publisher_address to, const Torc__Wire__Submit *submit,
                               uint32_t leader);
+
+/* ---- absences.c ---- */
+
+/* Call it when the sequencer begins, and after each change of the map. `keyspace_events` is 0 while they are off. */
+void shard_sequencer_follow_map(struct shard_sequencer *sequencer, uint32_t keyspace_events,
+                                uint64_t now_ms);
+/* The session has been removed. */
+void shard_absence_begin(struct shard_sequencer *sequencer, const struct shard_session *ended);
+/* Reports a loss if the node is absent. */
+void shard_absence_report(struct shard_sequencer *sequencer, uint32_t node, uint64_t now_ms);
+/* The session has just sent this SUBMIT. */
+void shard_absence_end(struct shard_sequencer *sequencer, const struct shard_session *session,
+                       const Torc__Wire__Submit *submit);
 
 /* ---- sequencer_state.c ---- */
 

@@ -32,6 +32,20 @@ void shard_sequencer_send_state(struct shard_sequencer *sequencer, uint32_t node
             (ProtobufCBinaryData){tickets->list[i].keys.size, tickets->list[i].keys.data};
         state.tickets[state.n_tickets++] = &list[i];
     }
+    Torc__Wire__SequencerState__Absence absences[CLUSTER_MAP_NODES_MAX],
+        *pointers[CLUSTER_MAP_NODES_MAX];
+    for (size_t i = 0; i < sequencer->absence_count; i++) {
+        const struct shard_absence *absence = &sequencer->absences[i];
+        absences[i] =
+            (Torc__Wire__SequencerState__Absence)TORC__WIRE__SEQUENCER_STATE__ABSENCE__INIT;
+        absences[i].node = absence->node;
+        absences[i].excused_incarnation = absence->excused_incarnation;
+        absences[i].grace_ms =
+            (uint32_t)(absence->grace_until_ms - base_earlier(absence->grace_until_ms, now_ms));
+        pointers[state.n_absences++] = &absences[i];
+    }
+    state.absences = pointers;
+    state.keyspace_events = sequencer->keyspace_events;
     state.first = sequencer->first;
     confirm.state = &state;
     body.step = TORC__WIRE__RELAY__STEP__CONFIRMED;
@@ -48,7 +62,7 @@ bool shard_sequencer_take_state(struct shard_sequencer *sequencer,
                                 uint64_t now_ms)
 {
     bool is_valid = state->n_sessions <= SHARD_SESSIONS_MAX && state->first < UINT64_MAX / 2 &&
-                    wire_published_are_whole(stream);
+                    state->n_absences <= CLUSTER_MAP_NODES_MAX && wire_published_are_whole(stream);
     shard_sequencer_clear(sequencer);
     sequencer->sessions =
         base_array_reserve(sequencer->relay->allocator, sequencer->sessions, &sequencer->capacity,
@@ -75,6 +89,12 @@ bool shard_sequencer_take_state(struct shard_sequencer *sequencer,
         shard_sequencer_clear(sequencer);
         return false;
     }
+    for (size_t i = 0; i < state->n_absences; i++) {
+        const Torc__Wire__SequencerState__Absence *given = state->absences[i];
+        sequencer->absences[sequencer->absence_count++] = (struct shard_absence){
+            given->node, given->excused_incarnation, now_ms + given->grace_ms};
+    }
+    sequencer->keyspace_events = state->keyspace_events;
     base_builder_append(&sequencer->stream, stream);
     sequencer->first = state->first;
     shard_sequencer_turn(sequencer, now_ms);

@@ -11,6 +11,7 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/messages/record.h"
+#include "tests/sim/network.h"
 #include "tests/sim/resp.h"
 #include "tests/sim/sim.h"
 
@@ -31,7 +32,7 @@ enum {
 
 #define KEY_FORMAT JOBS_KEY_PREFIX "m%c%u"
 
-enum role { ROLE_STATUS, ROLE_COMMIT, ROLE_READ, ROLE_SUBSCRIBE, ROLE_UNSUBSCRIBE };
+enum role { ROLE_STATUS, ROLE_COMMIT, ROLE_READ, ROLE_SUBSCRIBE, ROLE_UNSUBSCRIBE, ROLE_SETTING };
 
 struct asked {
     enum role role;
@@ -58,7 +59,14 @@ struct sim_messages {
     uint64_t step_us;
     bool
         has_quiet_router; /* It publishes nothing, so that no loss of its own closes its subscribers. */
-    enum { RUNNING, STOPPED, READING, ENDED } stage;
+    enum { SETTING, RUNNING, STOPPED, READING, ENDED } stage;
+    const char
+        *setting;   /* The value of notify-keyspace-events that is to be set. NULL: it is set. */
+    struct outage { /* No message of one type reaches or leaves one process. */
+        uint32_t place;
+        uint8_t type;
+        uint64_t until_us;
+    } outage;
 };
 
 bool messages_are_planned(const struct sim *sim)
@@ -438,7 +446,8 @@ static void topic_ask(struct sim *sim, struct probe *probe, enum record_topic to
     for (size_t i = 0; i < connection->subscriptions.count; i++) {
         struct record_subscription *at = &connection->subscriptions.list[i];
         if (at->topic == topic && !at->has_ended)
-            *at = (struct record_subscription){topic, at->confirmed, true, connection->horizon};
+            *at = (struct record_subscription){topic, at->confirmed, true, connection->horizon,
+                                               ++sim->tick};
     }
     ask(sim, probe, (struct asked){ends ? ROLE_UNSUBSCRIBE : ROLE_SUBSCRIBE, topic},
         "%s%sSUBSCRIBE %s",
@@ -527,6 +536,16 @@ static bool subscribes(const struct sim *sim, const struct sim_router *router,
     return probe - sim->messages->probes[router->index] >= MESSAGES_PUBLISHERS;
 }
 
+/* All messages from before an UNSUBSCRIBE are due ahead of its reply. */
+static void subscription_end(struct record_connection *connection, enum record_topic topic)
+{
+    for (size_t i = 0; i < connection->subscriptions.count; i++) {
+        struct record_subscription *at = &connection->subscriptions.list[i];
+        if (at->topic == topic)
+            at->horizon = at->unsubscribed;
+    }
+}
+
 static void reply_take(struct sim *sim, struct probe *probe, const struct resp_reply *reply)
 {
     if (probe->heard_count == probe->asked_count)
@@ -536,10 +555,14 @@ static void reply_take(struct sim *sim, struct probe *probe, const struct resp_r
         commit_take(sim, asked.number, reply);
     if (reply->type == '-')
         return;
+    if (asked.role == ROLE_SETTING)
+        sim->messages->setting = NULL;
     if (asked.role == ROLE_READ)
         record_read(sim, &sim->messages->record, asked.number, reply->bytes);
     if (asked.role == ROLE_SUBSCRIBE || asked.role == ROLE_UNSUBSCRIBE)
         probe->topics ^= 1U << asked.number;
+    if (asked.role == ROLE_UNSUBSCRIBE)
+        subscription_end(connection_of(sim, probe), asked.number);
     if (asked.role == ROLE_SUBSCRIBE)
         *RECORD_ADD(sim, connection_of(sim, probe)->subscriptions) =
             (struct record_subscription){.topic = asked.number, .confirmed = ++sim->tick};
@@ -618,6 +641,9 @@ static void probe_ask(struct sim *sim, struct sim_router *router, struct probe *
     probe->asked_count = probe->heard_count = 0;
     if (all->stage == READING && probe == all->probes[0])
         reads_ask(sim, probe);
+    if (all->setting != NULL && probe == all->probes[0])
+        ask(sim, probe, (struct asked){ROLE_SETTING, 0}, "CONFIG SET notify-keyspace-events %s",
+            all->setting);
     if (all->stage != RUNNING || all->record.commits.count > COMMITS_MAX)
         return;
     bool is_quiet = all->has_quiet_router && router->index == 0;
@@ -660,6 +686,69 @@ static void probe_step(struct sim *sim, struct sim_router *router, struct probe 
     }
 }
 
+/* ---- Outages ---- */
+
+bool messages_drop(const struct sim *sim, const struct sim_head *head, uint8_t type)
+{
+    if (sim->messages == NULL)
+        return false;
+    const struct outage *outage = &sim->messages->outage;
+    return sim->now_us < outage->until_us && type == outage->type &&
+           (head->from == outage->place || head->to == outage->place);
+}
+
+/* Any other fault would close the subscribers, and so hide what they miss. */
+static void outage_begin(struct sim *sim, enum wire_type type, uint64_t us)
+{
+    uint32_t place = sim_chance(sim, 500) ? SIM_NODES_MAX + 1 : fault_any_host(sim)->index;
+    sim->messages->outage = (struct outage){place, (uint8_t)type, sim->now_us + us};
+    fault_quiet(sim, sim->now_us + us);
+}
+
+static void setting_change(struct sim *sim, const char *value)
+{
+    sim->messages->setting = value;
+    for (uint64_t until_us = sim->now_us + END_US_MAX; sim->messages->setting != NULL;) {
+        if (sim->now_us > until_us)
+            sim_fail(sim, "liveness", "CONFIG SET notify-keyspace-events does not succeed");
+        sim_run_until(sim, sim->now_us + sim->messages->step_us);
+    }
+}
+
+/* A router or a node learns only long after the reply that notifications are on. */
+static void setting_come_late(struct sim *sim)
+{
+    fault_quiet(sim, sim->now_us + END_US_MAX);
+    setting_change(sim, "K");
+    sim_run_until(sim, sim->now_us + END_STEP_US);
+    outage_begin(sim, WIRE_TYPE_MAP, sim_draw(sim, 500000, 2500000));
+    setting_change(sim, "Kg$x");
+}
+
+/* A router or a node gives up on the sequencer, goes on with its writes, and dies before it can report their loss. */
+static void publisher_die_unheard(struct sim *sim)
+{
+    const struct outage *outage = &sim->messages->outage;
+    outage_begin(sim, WIRE_TYPE_RELAY,
+                 WIRE_SESSION_SILENT_MS * UINT64_C(1000) + sim_draw(sim, 0, 3000000));
+    sim_run_until(sim, outage->until_us);
+    if (outage->place >= SIM_NODES_MAX)
+        sim_router_kill(sim, &sim->routers[outage->place - SIM_NODES_MAX]);
+    else
+        (void)fault_crash(sim, &sim->hosts[outage->place], false /* power */);
+}
+
+static bool has_outages(const struct sim *sim)
+{
+    const struct sim_narrowing *narrowing = &sim->options.narrowing;
+    return narrowing->messages && !narrowing->faults_given && !messages_are_planned(sim);
+}
+
+bool messages_change_setting(const struct sim *sim)
+{
+    return has_outages(sim) && sim->options.has_events && sim->options.seed % 8 == 2;
+}
+
 /* ---- The run ---- */
 
 void messages_step(struct sim *sim, uint32_t group)
@@ -689,7 +778,11 @@ void messages_begin(struct sim *sim)
     all->lasting_topics = 1U << RECORD_SHARD | 1U << RECORD_BUSY_PATTERN |
                           (uint32_t)sim_chance(sim, 900) << RECORD_EVENTS;
     sim->coverage->planned_runs += messages_are_planned(sim);
+    all->stage = messages_change_setting(sim) ? SETTING : RUNNING;
     messages_step(sim, 0 /* group */);
+    if (all->stage == SETTING)
+        setting_come_late(sim);
+    all->stage = RUNNING;
 }
 
 /* The end of the faults would kill a router in its planned stop. */
@@ -698,6 +791,8 @@ void messages_stop(struct sim *sim)
     while (messages_are_planned(sim) &&
            (sim->routers[0].stop != SIM_ROUTER_SERVES || sim->routers[1].stop != SIM_ROUTER_SERVES))
         sim_run_until(sim, sim->now_us + sim->messages->step_us);
+    if (has_outages(sim) && sim->options.seed % 8 == 1)
+        publisher_die_unheard(sim);
     sim->messages->stage = STOPPED;
 }
 

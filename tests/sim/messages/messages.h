@@ -12,6 +12,7 @@
 
 struct libtorc_call;
 struct sim;
+struct sim_head;
 struct sim_router;
 struct wire_request;
 
@@ -19,6 +20,8 @@ enum { MESSAGES_PUBLISHERS = 3, MESSAGES_PROBES = 6 }; /* For each router. The r
 
 /* Whether the run has only planned work. Its faults then stop one process at a time, and kill none. */
 bool messages_are_planned(const struct sim *sim);
+/* Whether the run begins with CONFIG SET. */
+bool messages_change_setting(const struct sim *sim);
 
 void messages_begin(struct sim *sim);
 /* The event SIM_MESSAGES: lets idle clients send. With a group other than 0, it suspends that group's leader instead. */
@@ -27,6 +30,8 @@ void messages_step(struct sim *sim, uint32_t group);
 bool messages_act(struct sim *sim, struct sim_router *router, const struct router_action *action);
 /* Takes a call of libtorc that has ended. False: it belongs to another client. */
 bool messages_hear(struct sim *sim, const struct libtorc_call *call);
+/* Whether an outage of these runs loses the network message. */
+bool messages_drop(const struct sim *sim, const struct sim_head *head, uint8_t type);
 /* A leader proposes a request. */
 void messages_note_proposed(struct sim *sim, uint32_t group, const struct wire_request *request);
 /* Call it before the faults end. Time passes. */

@@ -296,14 +296,14 @@ static void same_order_check(const struct look *look, uint32_t number)
     }
 }
 
-/* From when on no later message can arrive without it. A transaction replies without an error even if its messages are
- * lost, and their subscribers are closed only later. So unless nothing may be lost, only a PUBLISH's reply counts. */
+/* From when on no later message can arrive without it. A write succeeds even without a sequencer, and the subscribers of
+ * its events are then closed only later. So the reply counts for an event only if nothing may be lost. */
 static uint64_t placed_at(const struct look *look, uint32_t number)
 {
     const struct record_message *message = &look->record->messages.list[number];
     const struct record_commit *commit = commit_of(look->record, number);
     uint64_t at = message->heard != 0 ? message->heard : UINT64_MAX;
-    bool counts = commit->use_count == 0 || messages_are_planned(look->sim);
+    bool counts = message->channel != RECORD_EVENTS || messages_are_planned(look->sim);
     return counts && commit->replied != 0 && commit->replied < at ? commit->replied : at;
 }
 

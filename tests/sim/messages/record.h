@@ -5,8 +5,8 @@
  *             connection. All subscribers get their common messages in the same order, and none twice.
  *   commits   Messages of commits with a common key arrive in the order of those commits. A message arrives only if its
  *             commit has taken effect, and only when that can be read. An `expired` follows the writes of the live key, and precedes those of the next one.
- *   delivery  A subscription gets each message that was published after its confirmation, unless the connection is
- *             closed or unsubscribes first. Planned work closes no subscriber.
+ *   delivery  A subscription gets each message that was published after its confirmation, and before its UNSUBSCRIBE,
+ *             unless the connection is closed first. Planned work closes no subscriber.
  *
  * The final values of the keys tell which commits have taken effect and in which order, also if no reply has come.
  * Times are ticks of `sim->tick`, and 0 means never.
@@ -82,7 +82,9 @@ struct record_subscription {
     enum record_topic topic;
     uint64_t confirmed;
     bool has_ended;
-    uint64_t horizon; /* The connection's, when the client asked to unsubscribe. */
+    /* The connection's horizon when the client asked to unsubscribe. After the reply it is `unsubscribed`. */
+    uint64_t horizon;
+    uint64_t unsubscribed; /* When the client asked. */
 };
 
 struct record_delivery {

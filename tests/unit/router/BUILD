@@ -374,6 +374,7 @@ cc_library(
         deps = [
             ":talk",
             "//router/command",
+            "//tests/lib:simple_map",
         ],
     )
     for name in [

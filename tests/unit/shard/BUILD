@@ -37,11 +37,13 @@ torc_unit_test(
         name = name,
         deps = [
             "//shard/node/pubsub",
+            "//tests/lib:simple_map",
             harness,
         ],
     )
     for name, harness in [
         ("leader/expiries_test", "//tests/unit/router:two_routers"),
+        ("node/pubsub/absences_test", "//tests/lib:counting"),
         ("node/pubsub/pubsub_test", "//tests/unit/router:two_routers"),
         ("node/pubsub/sequencer_test", "//tests/unit/router:with_relays"),
         ("node/pubsub/tickets_test", "//tests/lib:counting"),

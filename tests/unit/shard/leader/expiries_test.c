@@ -84,6 +84,26 @@ static void lead_beside_sequencer(const char *key)
         trio_txn_lead(two_trio, group, sequencer % 3 + 1);
 }
 
+/* The sequencer has reported the node's silence long ago. The node then leads a shard, and dies unheard. */
+Test(shard_expiries, the_successor_of_an_absent_leader_closes_the_subscribers_of_events)
+{
+    uint32_t group = trio_group_of(two_trio, "k"), node = trio_leader(two_trio, 0) % 3 + 1;
+    trio_isolate(two_trio, node, true);
+    two_run(6000);
+    cr_assert(strstr(two_ask(listener, 1, "SUBSCRIBE __keyevent@0__:expired"), "subscribe"));
+    cr_assert(strstr(two_ask(listener, 2, "SUBSCRIBE news"), "subscribe"));
+    trio_lose(two_trio, WIRE_TYPE_RELAY);
+    trio_isolate(two_trio, node, false);
+    two_run(500);
+    trio_txn_lead(two_trio, group, node);
+    two_run(50);
+    trio_kill(two_trio, node);
+    trio_lose(two_trio, 0);
+    cr_assert_not(listener->is_closed[1]);
+    two_run(5000);
+    cr_assert(listener->is_closed[1] && !listener->is_closed[2]);
+}
+
 /* The removal waits for the ticket of the INCR, which has been held up. The shard's leader is slow to reach the sequencer. */
 Test(shard_expiries, a_write_that_meets_an_expired_key_comes_after_its_event)
 {

@@ -2,6 +2,8 @@
 
 #include <criterion/criterion.h>
 
+#include "lib/base/version.h"
+#include "tests/lib/simple_map.h"
 #include "tests/unit/router/talk.h"
 
 #define MESSAGE "3\r\n$7\r\nmessage\r\n$1\r\na\r\n$1\r\nx\r\n"
@@ -10,10 +12,31 @@ enum { SUBSCRIBER, PUBLISHER, TIMEOUT_US = 1000000 };
 
 static struct talk talk;
 
-/* There are no nodes, so the first subscription waits for the whole timeout. */
+/* At this level a router delivers its own messages. */
+static void map_give(void)
+{
+    struct cluster_map map;
+    uint8_t bytes[4096];
+    Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
+    simple_map_init(&map, 1 /* node */, 1 /* shard */, 4 /* vnode bits */);
+    map.feature_level = TORC_LEVEL_SERVED;
+    reply.map = simple_map_message(&map);
+    router_receive(talk.router,
+                   &(struct wire_envelope){
+                       .type = WIRE_TYPE_MAP,
+                       .cluster = {{7}},
+                       .storage = {{1}},
+                       .node = 1,
+                       .body = base_bytes_of(bytes, protobuf_c_message_pack(&reply.base, bytes))});
+    torc__wire__map__free_unpacked(reply.map, NULL);
+    cluster_map_fini(&map);
+}
+
+/* No node answers, so the first subscription waits for the whole timeout. */
 static void begin(void)
 {
     talk_begin(&talk);
+    map_give();
     talk_open(&talk);
     talk_expect(&talk, SUBSCRIBER, "SUBSCRIBE a", "");
     talk_wait(&talk, TIMEOUT_US);
@@ -55,19 +78,6 @@ Test(pubsub, only_resp2_is_restricted)
     talk_end(&talk);
 }
 
-/* Otherwise a subscriber could hear of a write, and then read the old value. */
-Test(pubsub, publish_fails_with_earlier_writes)
-{
-    begin();
-    talk_expect(&talk, PUBLISHER, "SET k v\r\nPUBLISH a x", "");
-    cr_assert_str_empty(talk.clients[SUBSCRIBER].reply);
-    talk_wait(&talk, TIMEOUT_US);
-    cr_assert_str_empty(talk.clients[SUBSCRIBER].reply);
-    cr_assert(strstr(talk.clients[PUBLISHER].reply, "\r\n-TIMEOUT"), "%s",
-              talk.clients[PUBLISHER].reply);
-    talk_end(&talk);
-}
-
 /* A subscriber that takes nothing is closed. A publisher waits while no relay takes its messages. */
 Test(pubsub, memory_is_bounded)
 {
@@ -106,5 +116,20 @@ Test(pubsub, shard_channels_are_apart)
     talk_expect(&talk, SUBSCRIBER, "SUNSUBSCRIBE",
                 "*3\r\n$12\r\nsunsubscribe\r\n$1\r\na\r\n:0\r\n");
     talk_expect(&talk, PUBLISHER, "SPUBLISH a x", ":0\r\n");
+    talk_end(&talk);
+}
+
+/* The subscribers of other routers would miss the message, and nobody would know if this router died. */
+Test(pubsub, a_router_without_a_map_publishes_nothing)
+{
+    talk_begin(&talk);
+    talk_expect(&talk, 0, "PUBLISH a x", "");
+    talk_wait(&talk, TIMEOUT_US);
+    talk_wait(&talk, 0);
+    cr_assert(strstr(talk.clients[0].reply, "-TIMEOUT"), "%s", talk.clients[0].reply);
+    talk_send(&talk, 0, "EVAL \"return redis.call('publish', 'a', 'x')\" 0\r\n");
+    for (int i = 0; i < 4 && (i == 0 || talk.clients[0].reply[0] == '\0'); i++)
+        talk_wait(&talk, 0);
+    cr_assert(strstr(talk.clients[0].reply, "-TIMEOUT"), "%s", talk.clients[0].reply);
     talk_end(&talk);
 }

@@ -87,6 +87,17 @@ Test(router_messages, a_publish_keeps_its_pipeline_whole)
     cr_assert_eq(first->router->stats.batches, batches + 1);
 }
 
+/* Otherwise a subscriber could hear of a write, and then read the old value. */
+Test(router_messages, a_publish_fails_with_earlier_writes)
+{
+    first->loses_requests = true;
+    two_send(first, 0, "SET k 1\r\nPUBLISH c 1");
+    two_run(5 * TWO_TIMEOUT_MS);
+    cr_assert(first->outputs[0][0] == '-' && strstr(first->outputs[0], "\r\n-"), "%s",
+              first->outputs[0]);
+    cr_assert_str_empty(second->outputs[SUBSCRIBER]);
+}
+
 /* Each run finds a new key. The other router's waiting ticket has that key too. */
 Test(router_messages, a_key_from_a_counter_holds_nobody_up)
 {
@@ -116,4 +127,47 @@ Test(router_messages, a_commit_without_a_leader_takes_no_ticket)
     two_send(second, 0, SET_AND_TELL("2"));
     two_run(50);
     cr_assert_str_eq(second->outputs[SUBSCRIBER], MESSAGE("2"));
+}
+
+/* The first router could die right after such a commit, and nobody would know of its message. */
+Test(router_messages, without_a_sequencer_no_publish_commits)
+{
+    static const char *const lines[] = {
+        SET_AND_TELL("1"), "MULTI\r\nPUBLISH c 1\r\nEXEC",
+        "EVAL \"redis.call('set', 'k', 1) redis.call('publish', 'c', 1)\" 0",
+        "EVAL \"redis.call('publish', 'c', 1)\" 0"};
+    first->loses_relayed = true;
+    two_run(WIRE_SESSION_SILENT_MS + 1000);
+    for (uint32_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        two_send(first, 1 + i, lines[i]);
+        two_run(50);
+        cr_assert(strstr(first->outputs[1 + i], "-TIMEOUT"), "%s", first->outputs[1 + i]);
+    }
+    cr_assert_str_eq(two_ask(first, 0, "INCR k"), ":1\r\n");
+    cr_assert_not(second->is_closed[SUBSCRIBER]);
+}
+
+/* It has no ticket, so the sequencer does not know that a message is missing. */
+Test(router_messages, a_transaction_without_keys_fails_like_a_publish)
+{
+    first->loses_relayed = true;
+    two_send(first, 0, "MULTI\r\nPING\r\nPUBLISH c 1\r\nEXEC");
+    two_run(WIRE_SESSION_SILENT_MS + 1000);
+    cr_assert(strstr(first->outputs[0], "+QUEUED\r\n-UNKNOWN"), "%s", first->outputs[0]);
+}
+
+/* Notifications must not stop writes. So the shard's leader reports the loss. */
+Test(router_messages, without_a_sequencer_a_write_closes_the_subscribers_of_events)
+{
+    cr_assert_str_eq(two_ask(second, 0, "CONFIG SET notify-keyspace-events K$"), "+OK\r\n");
+    cr_assert(strstr(two_ask(second, 6, "SUBSCRIBE __keyspace@0__:k"), "subscribe"));
+    first->loses_relayed = true;
+    two_run(WIRE_SESSION_SILENT_MS + 1000);
+    cr_assert_str_eq(two_ask(first, 0, "GET k"), "$1\r\n0\r\n");
+    two_run(50);
+    cr_assert_not(second->is_closed[6]);
+    cr_assert_str_eq(two_ask(first, 0, "SET k 1"), "+OK\r\n");
+    first->is_stopped = true;
+    two_run(50);
+    cr_assert(second->is_closed[6] && !second->is_closed[SUBSCRIBER]);
 }

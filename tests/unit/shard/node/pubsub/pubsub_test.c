@@ -80,6 +80,24 @@ Test(node_pubsub, a_crash_closes_the_subscribers)
     exchange(1);
 }
 
+/* The publisher finds the next sequencer later than the subscriber does, and only then reports its message as lost. */
+Test(node_pubsub, a_crash_closes_a_subscriber_only_once)
+{
+    trio_kill(two_trio, trio_leader(two_trio, 0));
+    two_send(publisher, 1, "PUBLISH c x");
+    publisher->loses_relayed = true;
+    for (int ms = 0; !listener->is_closed[0]; ms++) {
+        cr_assert_lt(ms, 3500);
+        two_run(1);
+    }
+    two_send(listener, 1, "SUBSCRIBE c");
+    two_run(100);
+    publisher->loses_relayed = false;
+    two_run(2000);
+    cr_assert(strstr(publisher->outputs[1], "-UNKNOWN"));
+    cr_assert_not(listener->is_closed[1]);
+}
+
 Test(node_pubsub, the_crash_of_another_node_does_not)
 {
     trio_kill(two_trio, trio_leader(two_trio, 0) % 3 + 1);

@@ -58,6 +58,18 @@ Test(sequencer, lost_messages_are_sent_again)
     cr_assert_str_eq(with_relays_await(0), MESSAGE("a", "x") MESSAGE("a", "y"));
 }
 
+Test(sequencer, an_unsubscribe_waits_for_earlier_messages)
+{
+    with_relays_expect(0, "SUBSCRIBE a", SUBSCRIBED("a"));
+    with_relays.loses_batches = true;
+    with_relays_expect(1, "PUBLISH a x", ":1|");
+    with_relays_run(QUICK_MS);
+    with_relays.loses_batches = false;
+    with_relays_send(0, "UNSUBSCRIBE a");
+    with_relays_run(2 * QUICK_MS);
+    cr_assert_str_eq(with_relays_take(0), MESSAGE("a", "x") "*3|$11|unsubscribe|$1|a|:0|");
+}
+
 /* Publishers do not wait for it. After a short stall its subscribers get all, and after a long one they are closed. */
 Test(sequencer, a_stalled_router_holds_nobody_up)
 {
@@ -114,18 +126,4 @@ Test(sequencer, the_stream_is_bounded)
     with_relays.is_stalled[0] = false;
     with_relays_run(1000);
     cr_assert(with_relays.is_closed[0]);
-}
-
-/* Nodes 4 and 5 have left the map. Only the second one had fallen silent before, and may have lost events. */
-Test(sequencer, a_node_that_leaves_the_map_alive_owes_nothing)
-{
-    struct cluster_map_node nodes[] = {{.id = 3}};
-    struct shard_session sessions[] = {
-        {.state.is_bound = true, .address.node = 3, .heard_ms = 9000},
-        {.state.is_bound = true, .address.node = 4, .heard_ms = 9000},
-        {.state.is_bound = true, .address.node = 5, .heard_ms = 7000}};
-    shard_sequencer_follow_map(&(struct shard_sequencer){.sessions = sessions, .count = 3},
-                               &(struct cluster_map){.nodes = nodes, .node_count = 1}, 9500);
-    cr_assert(sessions[0].state.is_bound && !sessions[1].state.is_bound &&
-              sessions[2].state.is_bound);
 }

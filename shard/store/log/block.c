@@ -58,10 +58,11 @@ enum store_block_state store_block_classify(const uint8_t *block, size_t block_s
         .place = base_get_le32(block + AT_PLACE),
         .length = base_get_le32(block + AT_LENGTH),
     };
-    /* The block is whole but belongs elsewhere: the disk wrote it to the wrong place. */
-    if (base_get_le32(block + AT_MAGIC) != MAGIC || stamp.number != number ||
-        stamp.generation > generation)
+    if (base_get_le32(block + AT_MAGIC) != MAGIC)
         return STORE_BLOCK_CORRUPT;
+    /* The block is whole but belongs elsewhere: the disk wrote it to the wrong place. */
+    if (stamp.number != number || stamp.generation > generation)
+        return stamp.generation < generation ? STORE_BLOCK_CORRUPT : STORE_BLOCK_MISPLACED;
     if (stamp.generation < generation && !TORC_MUTANT(STAMP_UNCHECKED))
         return STORE_BLOCK_STALE;
     *ret_stamp = stamp;

@@ -1,7 +1,7 @@
 /*
  * shard/store/log/block -- the header of each block in the log, called its stamp. Recovery uses it to tell
  * whether a block is current (written since its segment was last reused), stale (written earlier,
- * or never), or corrupt.
+ * or never), corrupt or misplaced.
  *
  * The device writes a block atomically, so a crash leaves it either current or stale. Anything else
  * was changed by something other than a crash, and is damage.
@@ -23,7 +23,12 @@ struct store_block_stamp {
     uint32_t length; /* Bytes of records in the whole batch. */
 };
 
-enum store_block_state { STORE_BLOCK_CURRENT, STORE_BLOCK_STALE, STORE_BLOCK_CORRUPT };
+enum store_block_state {
+    STORE_BLOCK_CURRENT,
+    STORE_BLOCK_STALE,
+    STORE_BLOCK_CORRUPT,   /* It may have been current or stale. */
+    STORE_BLOCK_MISPLACED, /* It is whole and not from an earlier use, but belongs elsewhere. */
+};
 
 /* Writes the stamp over the first bytes of the block. The block's records must be in place, since
  * the checksum covers them. `seed` is the log's. */

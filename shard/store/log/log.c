@@ -1,5 +1,7 @@
 #include "shard/store/log/log.h"
 
+#include <string.h>
+
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/base/mutant.h"
@@ -129,6 +131,19 @@ enum torc_status store_log_save(struct store_log *log, uint64_t oldest)
     return store_log_note_failure(log, store_superblock_update(log->device, log->superblock));
 }
 
+enum torc_status store_log_write_at_end(struct store_log *log, struct store_log_cursor at,
+                                        uint8_t *blocks, uint32_t count)
+{
+    const size_t block_size = log->geometry.block_size;
+    if (at.block + count < log->geometry.segment_blocks)
+        memset(blocks + count++ * block_size, 0, block_size);
+    if (log->device->write(log->device->context, at.segment, (uint64_t)at.block * block_size,
+                           blocks, count * block_size) != TORC_OK)
+        return store_log_note_failure(log, TORC_IO);
+    log->syncs++;
+    return TORC_OK;
+}
+
 /* Starts a new segment. It belongs to the log once the superblock names it. If the process crashes
  * before that, recovery finds the log as it was. */
 static enum torc_status start_segment(struct store_log *log)
@@ -142,11 +157,9 @@ static enum torc_status start_segment(struct store_log *log)
         .previous = log->position.segment, .oldest = oldest, .previous_end = log->position.block};
     store_log_segment_header_seal(&log->geometry, log->blocks, segment, log->position.batch,
                                   &header);
-    status =
-        log->device->write(log->device->context, segment, 0, log->blocks, log->geometry.block_size);
+    status = store_log_write_at_end(log, (struct store_log_cursor){segment, 0}, log->blocks, 1);
     if (status != TORC_OK)
-        return store_log_note_failure(log, TORC_IO);
-    log->syncs++;
+        return status;
     store_log_index_add_segment(&log->index, segment);
     log->position.segment = segment;
     log->position.block = 1;
@@ -195,12 +208,10 @@ enum torc_status store_log_write_batch(struct store_log *log, const struct store
     TORC_ASSERT(writer.length == length);
     store_log_writer_seal(&writer, log->position.segment, log->position.block,
                           log->position.batch + 1);
-    const struct store_device *device = log->device;
-    status = device->write(device->context, log->position.segment,
-                           (uint64_t)log->position.block * geometry->block_size, log->blocks, size);
+    const struct store_log_cursor end = {log->position.segment, log->position.block};
+    status = store_log_write_at_end(log, end, log->blocks, blocks);
     if (status != TORC_OK)
-        return store_log_note_failure(log, TORC_IO);
-    log->syncs++;
+        return status;
     log->appends++;
     log->position.block += blocks;
     log->position.batch++;
@@ -467,7 +478,8 @@ static enum torc_status list_segments(struct store_log *log)
 
 static size_t blocks_memory_size(const struct store_log *log)
 {
-    return (size_t)log->batch_blocks_max * log->geometry.block_size + STORE_DEVICE_ALIGNMENT - 1;
+    return ((size_t)log->batch_blocks_max + 1) * log->geometry.block_size + STORE_DEVICE_ALIGNMENT -
+           1;
 }
 
 /* Allocates a buffer that the device can write without a copy. */

@@ -47,7 +47,7 @@ struct store_log {
     uint32_t extra_spares;  /* See store_log_keep_spares. */
     /* The configured maximum, or the largest recovered record if that is larger. */
     uint32_t batch_size_max;
-    uint8_t *blocks; /* Aligned buffer of batch_blocks_max blocks, in which a batch is built. */
+    uint8_t *blocks; /* Aligned buffer of batch_blocks_max + 1 blocks, in which a batch is built. */
     uint8_t *blocks_memory; /* The allocated memory that contains `blocks`. */
     uint32_t batch_blocks_max;
     uint8_t *scratch; /* Blocks that were read back. */
@@ -97,6 +97,10 @@ bool store_log_segment_header_read(const struct store_log_geometry *geometry, co
 
 /* Marks the log as failed if `status` is neither TORC_OK nor TORC_FULL. Returns `status`. */
 enum torc_status store_log_note_failure(struct store_log *log, enum torc_status status);
+/* Writes `count` blocks durably as the new end of the log, with a block of zeroes behind them unless the segment ends
+ * there. Recovery then finds that block stale, whatever the file had before. `blocks` must have room for it. TORC_IO. */
+enum torc_status store_log_write_at_end(struct store_log *log, struct store_log_cursor at,
+                                        uint8_t *blocks, uint32_t count);
 /* Takes a spare segment, making one if necessary, and renames it durably to the next number,
  * *ret_segment. */
 enum torc_status store_log_take_spare(struct store_log *log, uint64_t *ret_segment);

@@ -9,6 +9,9 @@
  * segment may have more batches after that position, and no one knows whether they were synced.
  * Recovery copies the complete ones to a new segment and syncs it, and only then do they count. The
  * very last batch may lack blocks: then its write never finished, and recovery drops it.
+ *
+ * The rest of the segment is left from an earlier use of its file, and may have rotted unread. So a
+ * corrupt block is damage only where a synced batch may have been (store_log_write_at_end).
  */
 
 /* A live segment, as the headers of the segments describe it. */
@@ -61,16 +64,12 @@ static uint8_t *image_block(const struct recovery *r, uint32_t block)
     return r->image + (size_t)block * r->geometry->block_size;
 }
 
-/* Also looks at the unused blocks, since a corrupt one must keep the segment from being reused. */
-static void classify_blocks(struct recovery *r)
+static void classify_blocks(struct recovery *r, uint32_t end)
 {
-    for (uint32_t block = 1; block < r->geometry->segment_blocks; block++) {
+    for (uint32_t block = 1; block < end; block++)
         r->states[block] =
             store_block_classify(image_block(r, block), r->geometry->block_size, r->geometry->seed,
                                  r->segment, block, &r->stamps[block]);
-        if (r->states[block] == STORE_BLOCK_CORRUPT)
-            r->log->damaged_segment = r->segment;
-    }
 }
 
 /* --- The chain of segments --- */
@@ -252,27 +251,20 @@ static enum torc_status read_batch(struct recovery *r, uint32_t first, uint32_t 
     return TORC_OK;
 }
 
-/* The blocks of a batch that do not match its first block. Blocks that are intact but belong
- * elsewhere count as corrupt. */
-struct bad_blocks {
-    uint32_t stale;
-    uint32_t corrupt;
-};
-
-static struct bad_blocks count_bad_blocks(struct recovery *r, uint32_t first, uint32_t blocks)
+/* Marks the blocks of a batch that do not match its first block as misplaced. True: some block is stale. */
+static bool match_blocks(struct recovery *r, uint32_t first, uint32_t blocks)
 {
-    struct bad_blocks bad = {0};
+    bool has_stale = false;
     const struct store_block_stamp *head = &r->stamps[first];
     for (uint32_t i = 1; i < blocks; i++) {
         const struct store_block_stamp *stamp = &r->stamps[first + i];
         enum store_block_state *state = &r->states[first + i];
         if (*state == STORE_BLOCK_CURRENT &&
             (stamp->batch != head->batch || stamp->place != i || stamp->length != head->length))
-            *state = STORE_BLOCK_CORRUPT;
-        bad.stale += *state == STORE_BLOCK_STALE;
-        bad.corrupt += *state == STORE_BLOCK_CORRUPT;
+            *state = STORE_BLOCK_MISPLACED;
+        has_stale |= *state == STORE_BLOCK_STALE;
     }
-    return bad;
+    return has_stale;
 }
 
 /* True if block `first` starts the next batch and the batch ends before `end`. Otherwise, *ret_flaw
@@ -303,7 +295,7 @@ static enum torc_status read_synced(struct recovery *r, uint32_t end)
         enum store_log_flaw what;
         if (!begins_batch(r, block, end, &blocks, &what))
             return report_flaw(r, what, block);
-        count_bad_blocks(r, block, blocks);
+        match_blocks(r, block, blocks);
         enum torc_status status = read_batch(r, block, r->stamps[block].length);
         if (status != TORC_OK)
             return status;
@@ -320,10 +312,11 @@ static enum torc_status read_live_segment(struct recovery *r, const struct live_
     if (r->batch != live->batch && live->segment != r->log->superblock->oldest)
         return report_flaw(r, STORE_LOG_POSITION_BAD, 0);
     r->batch = live->batch;
-    enum torc_status status = read_segment(r, r->geometry->segment_blocks);
+    const uint32_t blocks = live == r->live ? r->geometry->segment_blocks : live->end;
+    enum torc_status status = read_segment(r, blocks);
     if (status != TORC_OK)
         return status;
-    classify_blocks(r);
+    classify_blocks(r, blocks);
     store_log_index_add_segment(&r->log->index, live->segment);
     return read_synced(r, live->end);
 }
@@ -353,13 +346,13 @@ static enum torc_status begin_fresh(struct recovery *r)
     return TORC_OK;
 }
 
-/* Checks the blocks after the last valid batch. They may only be stale, or belong to the next batch
- * and be in their place. */
+/* Checks the blocks after the last valid batch. A stale block has shown that the next batch was never
+ * synced, so corrupt ones hide nothing. But a whole block of this segment must belong to that batch, and be in its place. */
 static enum torc_status check_rest(struct recovery *r, uint32_t block)
 {
     for (uint32_t i = block; i < r->geometry->segment_blocks && !TORC_MUTANT(ROT_IS_TORN); i++) {
         const struct store_block_stamp *stamp = &r->stamps[i];
-        if (r->states[i] == STORE_BLOCK_CORRUPT ||
+        if (r->states[i] == STORE_BLOCK_MISPLACED ||
             (r->states[i] == STORE_BLOCK_CURRENT &&
              (stamp->batch != r->batch + 1 || stamp->place != i - block)))
             return report_flaw(r, STORE_LOG_BLOCK_CORRUPT, i);
@@ -391,8 +384,7 @@ static enum torc_status read_unsynced(struct recovery *r)
                 break;
             return report_flaw(r, what, block);
         }
-        struct bad_blocks bad = count_bad_blocks(r, block, blocks);
-        if (bad.stale > 0 && last)
+        if (match_blocks(r, block, blocks) && last)
             break;
         enum torc_status status = read_batch(r, block, r->stamps[block].length);
         if (status != TORC_OK)
@@ -407,15 +399,13 @@ static enum torc_status read_unsynced(struct recovery *r)
 static enum torc_status finish_fresh(struct recovery *r)
 {
     struct store_log *log = r->log;
-    const struct store_device *device = log->device;
     log->position = log->superblock->position;
     if (r->fresh == NULL)
         return TORC_OK;
-    enum torc_status status = device->write(device->context, r->fresh_segment, 0, r->fresh,
-                                            (size_t)r->fresh_block * r->geometry->block_size);
+    enum torc_status status = store_log_write_at_end(
+        log, (struct store_log_cursor){r->fresh_segment, 0}, r->fresh, r->fresh_block);
     if (status != TORC_OK)
-        return store_log_note_failure(log, TORC_IO);
-    log->syncs++;
+        return status;
     log->position = (struct store_position){
         .segment = r->fresh_segment, .batch = r->batch, .block = r->fresh_block};
     return store_log_save(log, log->superblock->oldest);

@@ -157,20 +157,14 @@ static enum torc_status remove_spares(struct store_log *log)
 }
 
 /* Saves the new oldest segment in both copies of the superblock first. Only then may the old
- * segments be reused. A corrupt block behind the last batch would make a start refuse the whole log, so segments
- * that may have one are removed. */
+ * segments be reused. */
 static enum torc_status free_segments(struct store_log *log, size_t count)
 {
     enum torc_status status = store_log_save(log, log->index.segments[count].segment);
     if (status != TORC_OK)
         return status;
-    for (size_t i = 0; i < count; i++) {
-        uint64_t segment = log->index.segments[i].segment;
-        if (segment > log->damaged_segment)
-            store_log_spare_add(log, segment);
-        else if (log->device->remove(log->device->context, segment) != TORC_OK)
-            return store_log_note_failure(log, TORC_IO);
-    }
+    for (size_t i = 0; i < count; i++)
+        store_log_spare_add(log, log->index.segments[i].segment);
     store_log_index_drop_segments(&log->index, count);
     return remove_spares(log);
 }

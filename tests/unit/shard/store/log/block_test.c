@@ -42,14 +42,16 @@ Test(block, zeroes_and_lower_generations_are_stale)
     cr_assert_eq(store_block_classify(block, SIZE, 3, 10, 5, &seen), STORE_BLOCK_STALE);
 }
 
-/* An intact block at another index, of a higher generation or of another log is corrupt. */
-Test(block, intact_block_of_another_place_is_corrupt)
+/* An intact block at another index or of a higher generation is misplaced. If it is also of a lower generation, or of
+ * another log, it is corrupt. */
+Test(block, intact_block_of_another_place_is_neither_current_nor_stale)
 {
     uint8_t block[SIZE];
     struct store_block_stamp seen;
     make_block(block);
-    cr_assert_eq(store_block_classify(block, SIZE, 3, 9, 6, &seen), STORE_BLOCK_CORRUPT);
-    cr_assert_eq(store_block_classify(block, SIZE, 3, 8, 5, &seen), STORE_BLOCK_CORRUPT);
+    cr_assert_eq(store_block_classify(block, SIZE, 3, 9, 6, &seen), STORE_BLOCK_MISPLACED);
+    cr_assert_eq(store_block_classify(block, SIZE, 3, 10, 6, &seen), STORE_BLOCK_CORRUPT);
+    cr_assert_eq(store_block_classify(block, SIZE, 3, 8, 5, &seen), STORE_BLOCK_MISPLACED);
     cr_assert_eq(store_block_classify(block, SIZE, 4, 9, 5, &seen), STORE_BLOCK_CORRUPT);
 }
 

@@ -251,9 +251,30 @@ TEST_BODY(log, corrupt_entry_ends_the_readable_slots, set_up, tear_down)
     }
 }
 
-/* The log reuses no segment in which a start has found a corrupt block. Behind the last batch, that block would make a
- * later start refuse the whole log. The second start no longer needs the block, since the first has copied its batch. */
-TEST_BODY(log, corrupt_segment_is_not_reused, set_up, tear_down)
+/* Goes through all segments several times, with batches of one to five blocks. After each append and each trim, a start
+ * must find the whole log. */
+static void expect_starts_from(uint64_t first_slot)
+{
+    for (uint64_t slot = first_slot; slot <= 60; slot++) {
+        const uint64_t batch = append_entry(0, slot, slot % 5 * 480);
+        for (int trimmed = 0; trimmed < 2; trimmed++) {
+            struct log_disk restarted;
+            struct store_log_stats found;
+            log_disk_clone(&restarted, &disk);
+            for (int again = 0; again < 2; again++) {
+                cr_assert_eq(log_disk_open(&restarted), TORC_OK, "after slot %d", (int)slot);
+                store_log_stats(restarted.log, &found);
+                cr_assert(found.position.batch >= batch && restarted.damaged_count == 0);
+                log_disk_close(&restarted);
+            }
+            log_disk_fini(&restarted);
+            cr_assert_eq(store_log_trim(disk.log, 0, slot), TORC_OK);
+        }
+    }
+}
+
+/* The second start no longer needs the corrupt block, since the first has copied its batch. */
+TEST_BODY(log, segment_in_which_a_start_found_damage_is_harmless_when_reused, set_up, tear_down)
 {
     append(log_record_replica(0));
     append_entry(0, 1, 5000);
@@ -262,12 +283,39 @@ TEST_BODY(log, corrupt_segment_is_not_reused, set_up, tear_down)
     disk.flushed[0] = 2;
     cr_assert_eq(reopen(), TORC_OK);
     cr_assert_eq(reopen(), TORC_OK);
-    for (uint64_t slot = 3; slot <= 60; slot++) {
+    expect_starts_from(3);
+}
+
+/* No start reads a spare, so the log cannot know whether it has rotted there or earlier. Here all its blocks have. */
+TEST_BODY(log, rotten_spares_are_harmless, set_up, tear_down)
+{
+    append(log_record_replica(0));
+    for (uint64_t slot = 1; slot <= 9; slot++)
+        append_entry(0, slot, 5000);
+    cr_assert_eq(store_log_trim(disk.log, 0, 9), TORC_OK);
+    cr_assert(stats().spares >= 2 && stats().segments == 1);
+    for (uint64_t segment = 0, size;
+         disk.device.next(disk.sim, segment, &segment, &size) == TORC_OK;) {
+        for (uint64_t block = 0; block < BLOCKS && segment != stats().position.segment; block++)
+            cr_assert_eq(store_sim_device_flip(disk.sim, segment, 8 * (BLOCK_SIZE * block + 100)),
+                         TORC_OK);
+    }
+    cr_assert_eq(reopen(), TORC_OK);
+    expect_starts_from(10);
+}
+
+/* The place of the next batch may have held one that was synced. The places behind it cannot have. */
+TEST_BODY(log, only_the_first_corrupt_block_behind_the_end_is_damage, set_up, tear_down)
+{
+    append(log_record_replica(0));
+    const struct store_position end = stats().position;
+    for (uint32_t block = end.block; block < BLOCKS; block++) {
         struct log_disk restarted;
-        append_entry(0, slot, 2000);
-        cr_assert_eq(store_log_trim(disk.log, 0, slot), TORC_OK);
         log_disk_clone(&restarted, &disk);
-        cr_assert_eq(log_disk_open(&restarted), TORC_OK, "after slot %d", (int)slot);
+        cr_assert_eq(store_sim_device_flip(restarted.sim, end.segment, 8 * BLOCK_SIZE * block),
+                     TORC_OK);
+        cr_assert_eq(log_disk_open(&restarted), block == end.block ? TORC_DAMAGED : TORC_OK, "%u",
+                     block);
         log_disk_fini(&restarted);
     }
 }

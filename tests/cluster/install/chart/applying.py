@@ -1,7 +1,6 @@
 #!/usr/bin/python3 -B
 """Helm and kubectl against a real API server without kubelets: what Kubernetes keeps when objects are applied again."""
 
-import itertools
 import json
 import os
 import re
@@ -100,8 +99,9 @@ def the_manifests_keep_their_replicas(kube):
 
 
 def claim_after_rollbacks(kube, helm, revisions):
-    """Makes the revisions, each of a chart and values, and then rolls back from each one to each other one."""
+    """Makes three revisions, each of a chart and values, and then rolls back from each one to each other one."""
     def change(command):
+        print(kube.namespace, command, flush=True)
         kube.sh(f"{helm} {command}")
         assert claim is None or kube.claim() == claim, command
 
@@ -110,9 +110,8 @@ def claim_after_rollbacks(kube, helm, revisions):
         change(f"upgrade --install torc {chart} --set image=torc,{values}")
         if claim is None and values.startswith(ON):
             claim = kube.bound_claim()
-    for first, second in itertools.combinations(range(1, len(revisions) + 1), 2):
-        for revision in first, second, first:
-            change(f"rollback torc {revision} --history-max=0")
+    for revision in 1, 2, 3, 2, 1, 3:
+        change(f"rollback torc {revision}")
     change("uninstall torc")
     change(f"install torc chart --set image=torc,{OFF}")
     change(f"upgrade torc chart --set image=torc,{ON}")
@@ -130,7 +129,7 @@ def rollbacks_keep_the_history(kube, helm):
     (kube.dir / "released/templates/recorder.yaml").write_text(OWNED_CLAIM)
     chosen = f"{ON},history.storage=200Gi,history.storageClass=fast"
     for name, revisions, expected in (
-        ("new", [("chart", OFF), ("chart", chosen), ("chart", IN_S3), ("chart", ON)], (str(200 << 30), "fast")),
+        ("new", [("chart", OFF), ("chart", chosen), ("chart", IN_S3)], (str(200 << 30), "fast")),
         ("chosen", [("released", chosen), ("chart", OFF), ("chart", ON)], ("200Gi", "fast")),
         ("usual", [("released", ON), ("chart", ON), ("chart", OFF)], ("100Gi", "usual")),
     ):

@@ -24,6 +24,34 @@ Test(clock_watch, delays_are_no_stop)
     }
 }
 
+/* A process that continues after SIGSTOP first sends or reads messages with old times, and then fresh ones. */
+Test(clock_watch, a_stopped_process_is_no_stop)
+{
+    uint64_t now = 1000;
+    for (uint64_t stop_ms = 500; stop_ms <= 60000; stop_ms += 3500) {
+        /* The fastest message is the first, so it is nearly forgotten when the stop begins. */
+        for (const uint64_t first = now; now < first + 9900; now += 50)
+            cr_assert_not(shard_clock_watch(&watch, 2, WALL + now - (now > first), now), "%lu",
+                          now);
+        /* It is stopped again before it has sent a fresh message. */
+        for (int again = 0; again < 2; again++, now += stop_ms) {
+            for (uint64_t i = 0; i < 100; i++)
+                cr_assert_not(shard_clock_watch(&watch, 2, WALL + now + i, now + stop_ms), "%lu",
+                              now);
+        }
+    }
+}
+
+/* The allowance for drift grows during a silence, and must shrink soon after it. */
+Test(clock_watch, a_clock_is_watched_closely_again_after_a_silence)
+{
+    uint64_t now = 3600000;
+    cr_assert_not(shard_clock_watch(&watch, 2, WALL + 1000, 1000));
+    for (const uint64_t first = now; now < first + 4000; now += 50)
+        cr_assert_not(shard_clock_watch(&watch, 2, WALL + now - 100, now));
+    cr_assert_eq(shard_clock_watch(&watch, 2, WALL + now + 200, now), 300);
+}
+
 /* A clock that runs faster, within the drift that leases allow for, does not look like a stop
  * either, even after a long silence. */
 Test(clock_watch, drift_is_no_stop)

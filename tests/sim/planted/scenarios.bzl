@@ -151,6 +151,7 @@ SCENARIOS = {
         ("PATTERN_LETS_EXPIRE", "no_key_of_a_pattern_expires_and_its_vnodes_stay", "the wrong keys have expired"),
         ("STAGE_COMMIT_UNCHECKED", "only_an_open_and_whole_stage_commits", "CHECK_FAILS"),
         ("STAGE_ENDS_PREPARED", "nothing_aborts_a_stage_after_the_vote", "== (WAITS)"),
+        ("STAGE_NEVER_ABANDONED", "a_stage_is_abandoned_unless_it_is_renewed", "between) is null"),
         ("STAGE_IGNORES_SWAPS", "a_swap_of_databases_fails_the_commit", "CHECK_FAILS"),
     ],
     "shard:machine/requests/flush_test": [

@@ -16,6 +16,7 @@ from pathlib import Path
 
 import redis
 
+from tests.cluster.lib.long import IS_LONG
 from tests.cluster.lib.waiting import wait_until
 
 PROGRAMS = Path(os.environ.get("TORC_BIN_DIR", ".")).resolve()
@@ -66,6 +67,8 @@ class Cluster:
         (self.dir / "name").rename(self.dir / f"names/node{node}.test")
 
     def launch(self, key, program, settings, stderr):
+        if not IS_LONG:  # By default each process takes half of the machine, and spends long on clearing its tables.
+            settings = {"memory": "512MiB", **settings}
         config = self.dir / f"{key}.yaml"
         config.write_text("".join(f"{name}: {json.dumps(value)}\n" for name, value in settings.items()))
         with open(self.dir / f"{key}.log", "ab") as log:

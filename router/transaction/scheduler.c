@@ -835,8 +835,14 @@ static void advance_ready(struct router_transactions *all)
 void router_transactions_resume(struct router *router)
 {
     struct router_transactions *all = router_transactions_of(router);
-    for (int i = 0; i < YIELDED_PER_TURN && all->yielded.first != NULL; i++)
-        router_batch_list_append(&all->ready, list_take(&all->yielded));
+    for (int i = 0; i < YIELDED_PER_TURN && all->yielded.first != NULL; i++) {
+        struct router_batch *batch = list_take(&all->yielded);
+        /* A slice is too short to count as a long turn, so SLOWLOG would blame earlier commands. */
+        const struct wire_waits waits = {.us[WIRE_CAUSE_ROUTER_LOOP] =
+                                             router->now_us - batch->yielded_us};
+        router_batch_add_waits(batch, batch->yielded_us, &waits);
+        router_batch_list_append(&all->ready, batch);
+    }
     router_messages_turn(router);
     advance_ready(all);
 }

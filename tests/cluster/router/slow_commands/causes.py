@@ -46,6 +46,8 @@ def causes(cluster):
     cluster.create()
     client = cluster.client()
     provoke(cluster, lambda: client.eval("for i = 1, 3e6 do end", 0), "EVAL", "router_loop", 5000)
+    assert not [causes for name, _, _, causes in entries(cluster)
+                if name == "EVAL" and causes.get("router_queue", 0) > causes["router_loop"] / 4]
 
     (cluster.dir / "disks.slow").touch()
     shard, node = provoke(cluster, lambda: client.set("key0", "x"), "SET", "sync", SYNC_US * 0.8)

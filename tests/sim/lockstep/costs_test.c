@@ -58,7 +58,7 @@ Test(costs, the_table_has_the_costs_of_an_operation)
     expect_row("messages between shards, among these", &between);
     expect_row("syncs", &syncs);
     expect_row("log entries", &entries);
-    expect_row("messages and syncs in a row before the reply", &delays);
+    expect_row("messages and syncs that the reply waits for, one after another", &delays);
 }
 
 /* The names of one kind of message: in Multi-Paxos and, if it differs, in Raft. */

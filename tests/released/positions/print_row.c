@@ -11,7 +11,7 @@ int main(int argc, char **argv)
         return 2;
     bool is_printed = admin_follow_site_read(&site) == ADMIN_FOLLOW_DONE &&
                       fwrite(site.row.data, site.row.size, 1, stdout) == 1;
-    fputs(site.trouble, stderr);
+    fputs(site.trouble.text, stderr);
     admin_follow_site_close(&site);
     admin_view_close(&view);
     return !is_printed;

@@ -220,6 +220,9 @@ void router_request_expire(struct router_courier *courier, struct router_request
         router_request_fail(courier, request);
         return;
     }
+    /* Otherwise the long wait would hide for as long that the shard completes no writes. */
+    if (request->extension_count == 1 && !router_request_needs_outcome(courier, request))
+        router_health_note_late(courier, request->group->id, true /* writes */);
     if (request->extension_count++ == 0) {
         stall_note(courier, request);
         request->reason = fail_reason(courier, request);

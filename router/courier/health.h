@@ -36,7 +36,7 @@ struct router_health {
 /* A client has got an error for this outcome. Ignores outcomes for which the cluster is not to blame. */
 void router_health_note(struct router_courier *courier, const struct router_outcome *outcome,
                         bool writes);
-/* The shard has answered a command only after its client gave up. For that client, the command has timed out. */
+/* Counts a command as timed out although it has no error: its client has given up, or it is far past its deadline. */
 void router_health_note_late(struct router_courier *courier, uint32_t id, bool writes);
 
 /* Ends series of failures, and probes. Call it about once per second. Further calls probe nothing. */

@@ -749,6 +749,7 @@ cc_library(
         "mutants_program.c",
         "mutants_raft.inc",
     ],
+    local_defines = ["TORC_MUTANTS"],  # The linter may read these files with the flags of the plain build.
     tags = ["manual"],
     deps = [
         ":command",

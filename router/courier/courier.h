@@ -44,7 +44,8 @@ struct wire_waits;
  * seven eighths of what it allows. */
 enum { ROUTER_TIMEOUT_MS_MAX = 50000 };
 
-enum { ROUTER_OUTCOME_WAIT_S = 60 }; /* See sink.needs_outcome. */
+/* A write that may have run waits so long beyond its deadline while its leader answers. See also sink.needs_outcome. */
+enum { ROUTER_OUTCOME_WAIT_S = 60 };
 
 /* Size of the address of a seed, with its NUL. Addresses in cluster maps are shorter. */
 enum { ROUTER_ADDRESS_SIZE_MAX = 256 };

@@ -160,7 +160,7 @@ void router_request_fail(struct router_courier *courier, struct router_request *
 enum { SECOND_US = 1000 * 1000, STEPS_PER_TIMEOUT = 4 };
 
 /* Nodes of the previous release cannot tell the outcome after the last time. A part of a long transaction shows nothing without its
- * commit, the recipient of a part of a read is no caller, and each step of a round has a whole timeout anyway. */
+ * commit, the recipient of a part of a read is no caller, and no leader answers a late copy of a round's step. */
 bool router_request_may_ask_outcome(const struct router_courier *courier,
                                     const struct router_request *request)
 {
@@ -183,17 +183,18 @@ bool router_request_needs_outcome(const struct router_courier *courier,
     return false;
 }
 
-/* An overload may hold a write back until just before its deadline, and no estimate of the shard's queue is always right.
- * So a leader that still answers gets another whole timeout. It gets one step more, because the coordinator of a
- * transaction gives up only after the last time. */
+/* No estimate of a log's queue is always right, so the router waits for any write that a live leader may have taken.
+ * A round goes on without a late prepare, but its decision and its commit settle the outcome. */
 static bool leader_may_yet_answer(const struct router_courier *courier,
                                   const struct router_request *request)
 {
     const struct router_group *group = request->group;
+    uint8_t type = router_request_encoded(request).ops.data[0];
     return !courier->sink.has_hard_deadlines && group != NULL &&
            group->leader != ROUTER_NO_LEADER &&
            courier->now_us - group->answered_us <= request->timeout_us / 2 &&
-           request->extension_count <= STEPS_PER_TIMEOUT;
+           (router_request_may_ask_outcome(courier, request) || type == WIRE_OP_ROUND_DECIDE ||
+            type == WIRE_OP_ROUND_COMMIT);
 }
 
 /* Returns how much longer the request waits, or 0. The wait goes by steps, since the client or the leader may leave. A
@@ -201,12 +202,13 @@ static bool leader_may_yet_answer(const struct router_courier *courier,
 static uint64_t extension_us(const struct router_courier *courier,
                              const struct router_request *request)
 {
-    if (!may_have_run(request) || request->extension_count == ROUTER_OUTCOME_WAIT_S ||
-        !router_request_may_ask_outcome(courier, request))
+    if (!may_have_run(request) || request->extension_count == ROUTER_OUTCOME_WAIT_S)
         return 0;
     if (router_request_needs_outcome(courier, request))
         return SECOND_US;
-    return leader_may_yet_answer(courier, request) ? request->timeout_us / STEPS_PER_TIMEOUT : 0;
+    return leader_may_yet_answer(courier, request)
+               ? base_earlier(request->timeout_us / STEPS_PER_TIMEOUT, SECOND_US)
+               : 0;
 }
 
 /* The last time stays, so no further copy runs: each only asks for the outcome. */
@@ -221,7 +223,8 @@ void router_request_expire(struct router_courier *courier, struct router_request
         return;
     }
     /* Otherwise the long wait would hide for as long that the shard completes no writes. */
-    if (request->extension_count == 1 && !router_request_needs_outcome(courier, request))
+    if (request->extension_count % STEPS_PER_TIMEOUT == 1 &&
+        !router_request_needs_outcome(courier, request))
         router_health_note_late(courier, request->group->id, true /* writes */);
     if (request->extension_count++ == 0) {
         stall_note(courier, request);

@@ -38,8 +38,9 @@ void check_outcome_in_time(struct sim *sim, const struct sim_task *task)
     if (router->is_whole)
         timeouts += timeouts_of_router(sim);
     uint64_t timeout_us = 1000ull * sim->options.request_timeout_ms;
-    /* A write that a leader has taken late gets a whole timeout from then on, and its router looks every quarter. */
-    uint64_t taken_us = task->is_in_write ? timeout_us + timeout_us / 4 : 0;
+    /* A router waits in steps for the outcome of a write that a live leader may have taken. Only faults need many. */
+    uint64_t steps = !task->is_in_write ? 0 : task->is_final ? 5 : ROUTER_OUTCOME_WAIT_S;
+    uint64_t taken_us = steps * base_earlier(timeout_us / 4, 1000000);
     uint64_t most_us = timeout_us * timeouts + taken_us + CHECK_LATE_US;
     if (sim->now_us - from_us > most_us)
         sim_fail(sim, "liveness", "client %u waited %llu us for an outcome", task->client + 1,

@@ -185,10 +185,15 @@ void router_origin_take(struct router *router, const struct router_remote *messa
 
 /* ---- Recalls ---- */
 
-/* As for a commit of its own, the router waits beyond the timeout for a reply that may have popped elements. */
+static bool may_wait(const struct router *router, const struct router_handover *handover)
+{
+    return router->now_us < handover->began_us + OUTCOME_WAIT_US;
+}
+
+/* As for a commit of its own, the router waits even without a leader for a reply that may have popped elements. */
 static bool needs_outcome(const struct router *router, const struct router_handover *handover)
 {
-    if (handover->is_in_doubt || router->now_us >= handover->began_us + OUTCOME_WAIT_US)
+    if (handover->is_in_doubt || !may_wait(router, handover))
         return false;
     const struct router_transaction *at = handover->first;
     while (at != NULL && !((handover->row->hands_out || router_transaction_hands_out(at)) &&
@@ -226,12 +231,15 @@ static void recall_done(struct router *router, struct router_call *call, uint32_
     struct wire_result old;
     bool has_value = has_result(outcome, WIRE_RESULT_BYTES, &old);
     bool may_repeat = outcome->type == ROUTER_NOTHING_DONE || outcome->type == ROUTER_UNKNOWN;
+    bool is_overloaded = outcome->type == ROUTER_NOTHING_DONE &&
+                         !router_courier_misses_leader(router->courier, outcome->group);
     row->recall_at_us = router->now_us + ROUTER_HANDOVER_US;
     for (const struct router_link *at = row->handovers.first, *next; at != NULL; at = next) {
         struct router_handover *handover = at->item;
+        bool repeats = is_overloaded ? may_wait(router, handover)
+                                     : may_repeat && needs_outcome(router, handover);
         next = at->next;
-        if (has_value ? replies_find(old.bytes, handover->number).size == 0
-                      : !may_repeat || !needs_outcome(router, handover))
+        if (has_value ? replies_find(old.bytes, handover->number).size == 0 : !repeats)
             handover_end(router, handover, base_bytes_of(NULL, 0), has_value ? NULL : &unknown);
     }
     if (has_value)

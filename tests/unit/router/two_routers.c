@@ -48,7 +48,8 @@ static void deliver(struct two_router *at)
         envelope.number = ++at->number;
         if (is_request && at->holds_requests)
             queue_add(&held, &envelope);
-        else if (!is_request || !at->loses_requests)
+        else if (!is_request || !at->loses_requests ||
+                 (at->spares_hellos && envelope.type == WIRE_TYPE_HELLO))
             trio_receive_from_router(two_trio, (uint32_t)(at - two_routers), &envelope);
     }
     base_builder_fini(&at->sent);

@@ -16,7 +16,7 @@ struct two_router {
     struct router *router;
     bool is_stopped;                    /* It takes no turns, and its messages wait. */
     bool holds_requests, loses_answers; /* Neither touches the messages between routers. */
-    bool loses_requests;
+    bool loses_requests, spares_hellos;
     bool loses_relayed; /* The messages of the other router, and those of the sequencer. */
 
     struct counting counting;

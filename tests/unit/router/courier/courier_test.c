@@ -31,7 +31,8 @@ static void add_random_batch(struct world *world, struct batch *batch)
         .deadline_us = world->now_us + base_prng_range(&world->prng, 0, 3000 * 1000),
     };
     batch->latest_us =
-        batch->deadline_us + (batch->deadline_us - world->now_us) * 5 / 4 + 5 * STEP_US_MAX;
+        batch->deadline_us +
+        ROUTER_OUTCOME_WAIT_S * ((batch->deadline_us - world->now_us) / 4 + STEP_US_MAX);
     if (router_courier_has_room(world->courier, 1, 0))
         world_add_batch(world, batch);
     else
@@ -77,7 +78,7 @@ static void run_with_faults(struct world *world, uint64_t seed, bool moving)
     for (uint32_t i = 0; i < 2; i++)
         world_vnode_arrive(world, i);
     add_random(world);
-    uint64_t end_us = world->now_us + 5 * 1000 * 1000;
+    uint64_t end_us = world->now_us + (5 + ROUTER_OUTCOME_WAIT_S) * 1000 * 1000;
     while (router_courier_inflight(world->courier) > 0) {
         cr_assert_lt(world->now_us, end_us, "seed %lu: requests without an outcome", seed);
         world->now_us += 1000;

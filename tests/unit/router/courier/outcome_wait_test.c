@@ -115,15 +115,29 @@ Test(outcome_wait, a_leader_that_answers_gets_a_whole_timeout_for_a_write)
     EXPECT_REPLY(0, ":1\r\n");
 }
 
+/* A log that is busy with large writes looks like this. */
+Test(outcome_wait, a_write_waits_for_a_log_that_takes_several_timeouts)
+{
+    routed_send(0, "INCR $1");
+    for (uint32_t node = 1; node <= 3; node++)
+        trio_disk_hold(routed.trio, node, true);
+    routed_run(6 * ROUTED_TIMEOUT_MS);
+    for (uint32_t node = 1; node <= 3; node++)
+        trio_disk_hold(routed.trio, node, false);
+    EXPECT_REPLY(0, ":1\r\n");
+}
+
 Test(outcome_wait, other_writes_end_at_their_deadline_if_no_leader_answers)
 {
     cr_assert_not_null(strstr(ask_in_a_stall("INCR $1", 0 /* at once */), "-UNKNOWN"));
 }
 
 /* The shards are idle, so only the late copy moves their clocks past its last time. */
-Test(outcome_wait, a_pop_that_was_lost_has_done_nothing)
+Test(outcome_wait, a_write_that_was_lost_has_done_nothing)
 {
-    static const char *const takes[] = {"LPOP $1", "MULTI\r\nLPOP $1\r\nLPOP $2\r\nEXEC"};
+    static const char *const takes[] = {"LPOP $1",    "MULTI\r\nLPOP $1\r\nLPOP $2\r\nEXEC",
+                                        "FLUSHDB",    "FLUSHALL",
+                                        "SWAPDB 0 1", "FUNCTION FLUSH"};
     cr_assert_str_eq(routed_ask(0, "RPUSH $1 job"), ":1\r\n");
     for (size_t i = 0; i < sizeof(takes) / sizeof(*takes); i++) {
         routed.loses_requests = true;
@@ -132,7 +146,7 @@ Test(outcome_wait, a_pop_that_was_lost_has_done_nothing)
         routed.loses_requests = false;
         routed_run(4 * ROUTED_TIMEOUT_MS);
         const char *reply = routed_await(0);
-        cr_assert_not_null(strstr(reply, "-TIMEOUT nothing was done"), "%s", reply);
+        cr_assert_not_null(strstr(reply, "-TIMEOUT nothing was done"), "%s: %s", takes[i], reply);
         cr_assert_str_eq(routed_ask(0, "LLEN $1"), ":1\r\n");
     }
 }

@@ -208,11 +208,13 @@ Test(causes, a_handover_takes_little_more_than_its_election)
 
 /* ---- Timeouts ---- */
 
+enum { OUTCOME_WAIT_MS = ROUTER_OUTCOME_WAIT_S * ROUTED_TIMEOUT_MS / 4 };
+
 Test(causes_apart, a_timeout_names_the_sync)
 {
     routed_send(0, "SET $1 x");
     /* The leader answers, so the write waits longer. */
-    routed_hold_disk(1, ROUTED_TIMEOUT_MS * 9 / 4 + 2);
+    routed_hold_disk(1, ROUTED_TIMEOUT_MS + OUTCOME_WAIT_MS + 2);
     EXPECT_ERROR(0);
     routed_expect("SET", WIRE_CAUSE_SYNC, 1);
 }
@@ -225,6 +227,7 @@ Test(causes_apart, a_timeout_names_the_lock)
     routed_send(1, "GET $2");
     routed_send(2, "APPEND $2 x");
     routed_release_disk_after(3, ROUTED_TIMEOUT_MS + 1);
+    routed_run(OUTCOME_WAIT_MS);
     for (uint32_t client = 0; client < ROUTED_CLIENTS; client++)
         EXPECT_ERROR(client);
     /* The coordinator gives up shortly before the timeout, and the router then asks for the outcome. */

@@ -189,6 +189,7 @@ Test(round, transactions_that_leave_the_rounds_share_a_commit)
     all->crowded_until_us = 0;
     trio_disk_hold(routed.trio, 3, true);
     routed_send(2, "MSET $3 100 $2 100");
+    routed_run(ROUTER_OUTCOME_WAIT_S * ROUTED_TIMEOUT_MS / 4); /* The leader answers. */
     EXPECT_ERROR(2);
     all->crowded_until_us = BASE_NEVER;
     for (uint32_t client = 0; client < ROUTED_CLIENTS; client++)
@@ -276,6 +277,21 @@ Test(round, each_step_has_a_whole_timeout)
         trio_disk_hold(routed.trio, 2, false);
         run_until_row(2, 'e');
         routed_hold_disk(slow, 400);
+        EXPECT_REPLY(0, "+OK\r\n");
+        routed_run(2500);
+    }
+}
+
+/* Shard 1 logs the decision, and shard 3 the commit. */
+Test(round, a_decided_round_waits_for_a_log_that_takes_several_timeouts)
+{
+    for (uint32_t slow = 1; slow <= 3; slow += 2) {
+        routed_send(0, "MSET $2 1 $3 1");
+        trio_disk_hold(routed.trio, 2, true);
+        run_until_row(3, 'e');
+        routed_run(10);
+        trio_disk_hold(routed.trio, 2, false);
+        routed_hold_disk(slow, 4 * ROUTED_TIMEOUT_MS);
         EXPECT_REPLY(0, "+OK\r\n");
         routed_run(2500);
     }

@@ -133,6 +133,17 @@ Test(router_origin, a_handover_does_not_run_after_its_client_got_unknown)
     expect_count(":0\r\n");
 }
 
+/* The leader answers HELLOs, but the first recall is too late to run. */
+Test(router_origin, the_recall_is_repeated_while_the_shard_has_a_leader)
+{
+    two_origin->loses_relayed = two_origin->loses_requests = two_origin->spares_hellos = true;
+    two_send(two_origin, 0, TWO_INCR);
+    two_run(3 * TWO_TIMEOUT_MS);
+    two_origin->loses_requests = false;
+    cr_assert_str_eq(two_await(two_origin, 0), ":1\r\n");
+    expect_count(":1\r\n");
+}
+
 Test(router_origin, a_script_that_pops_waits_for_its_outcome_beyond_the_timeout)
 {
     const char *pop = "EVAL \"redis.call('incr', KEYS[1]) return redis.call('lpop', 'q')\" 1 hot";

@@ -255,6 +255,14 @@ enum torc_status shard_records_recall(const struct shard_records *records,
     return request->last_time > records->forgotten_time ? TORC_NOT_FOUND : TORC_UNKNOWN;
 }
 
+uint64_t shard_records_recent_time(const struct shard_records *records, size_t count)
+{
+    if (records->expired_end - records->expired_first <= count)
+        return records->forgotten_time;
+    return base_max(records->expired[records->expired_end - 1 - count]->last_time,
+                    records->forgotten_time);
+}
+
 void shard_records_note_forgotten(struct shard_records *records, uint64_t clock)
 {
     if (clock > records->forgotten_time)

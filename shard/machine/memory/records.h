@@ -92,6 +92,8 @@ bool shard_records_find(const struct shard_records *records, struct wire_client_
 enum torc_status shard_records_recall(const struct shard_records *records,
                                       const struct wire_request *request,
                                       struct shard_record *ret_record) TORC_MUST_CHECK;
+/* Records with later last times are in the `count` newest expired blocks, or have not expired. */
+uint64_t shard_records_recent_time(const struct shard_records *records, size_t count);
 /* Notes that records with last times up to this clock may be missing, as after a restart. */
 void shard_records_note_forgotten(struct shard_records *records, uint64_t clock);
 /* Has the processor load what a search will read, while the caller does something else. */

@@ -380,12 +380,17 @@ enum torc_status shard_vnode_open_keys(struct shard_machine *machine, uint32_t v
 
 uint16_t shard_vnode_expired_ms(const struct shard_machine *machine, uint32_t vnode)
 {
-    /* Senders ask within this time. More records would lengthen the pause in which no group owns the vnode. */
-    enum { EXPIRED_MS_MAX = 2000 };
+    /* Senders ask within 2 s. But a slow log applies the entries of many seconds at once, so a number of entries counts
+     * too. More records would lengthen the pause in which no group owns the vnode. */
+    enum { EXPIRED_MS_MIN = 2000, EXPIRED_ENTRIES = 1024, EXPIRED_MS_MAX = 60000 };
+    uint64_t clock = machine->state.clock;
+    uint64_t from = base_min(shard_records_recent_time(&machine->records, EXPIRED_ENTRIES),
+                             clock - base_min(clock, base_hlc_from_ms(EXPIRED_MS_MIN) + 1));
     uint64_t lost = base_max(machine->records.forgotten_time, shard_vnode_arrival(machine, vnode));
-    if (machine->state.level < CLUSTER_LEVEL_SAFE || lost >= machine->state.clock)
+    from = base_max(from, lost);
+    if (machine->state.level < CLUSTER_LEVEL_SAFE || from >= clock)
         return 0;
-    return (uint16_t)base_min(base_hlc_to_ms(machine->state.clock - lost - 1), EXPIRED_MS_MAX);
+    return (uint16_t)base_min(base_hlc_to_ms(clock - from - 1), EXPIRED_MS_MAX);
 }
 
 bool shard_vnode_record(const struct shard_machine *machine, uint32_t vnode, size_t *cursor,

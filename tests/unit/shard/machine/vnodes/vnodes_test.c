@@ -176,7 +176,7 @@ static size_t count_records(const struct fixture *fixture, uint32_t vnode)
 Test(vnodes, recently_expired_records_are_found_too)
 {
     struct fixture fixture;
-    struct shard_records_budget budget = {.bytes_max = 1 << 20};
+    struct shard_records_budget budget = {.bytes_max = 64 << 20};
     struct wire_op put = op_put("key1", "1");
     uint32_t vnode = vnode_of("key1");
     cr_assert_neq(vnode_of("elsewhere"), vnode);
@@ -194,8 +194,17 @@ Test(vnodes, recently_expired_records_are_found_too)
               count_records(&fixture, vnode) == 0);
     fixture.level = CLUSTER_LEVEL_SAFE;
     fixture_do_op(&fixture, op_put("elsewhere", "1"));
+    /* A slow log applies the entries of many seconds at once, and nobody can ask in between. */
+    cr_assert_eq(count_records(&fixture, vnode), 3);
+    put = op_put("elsewhere", "1");
+    for (uint64_t number = 5000; number < 8000; number++) {
+        fixture_request_as(&fixture, number, fixture.stamp + base_hlc_from_ms(10), &put, 1);
+        fixture_apply(&fixture);
+        fixture_write(&fixture);
+        fixture_sleep(&fixture, 1);
+    }
     cr_assert(shard_vnode_expired_ms(fixture.machine, vnode) == 2000 &&
-              count_records(&fixture, vnode) == 1);
+              count_records(&fixture, vnode) == 0);
     fixture_reopen(&fixture);
     cr_assert_eq(shard_vnode_expired_ms(fixture.machine, vnode), 0);
     fixture_fini(&fixture);

@@ -11,7 +11,8 @@
 
 enum {
     STEP_WORDS_MAX = 96,
-    STEP_REQUEST_SIZE_MAX = 700, /* No step but SWAPDB needs a larger request. */
+    /* The commit of the script that deletes all pairs (listing.c). No step but SWAPDB needs a larger request. */
+    STEP_REQUEST_SIZE_MAX = 712,
 };
 
 /* The meaning of a reply. */

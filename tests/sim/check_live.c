@@ -144,8 +144,8 @@ static bool is_never_born(const struct sim *sim, const struct sim_host *host, ui
            !ledger_replica(sim->ledger, group, host->index)->has_begun;
 }
 
-/* Returns true if the node wrote a damaged REPLICA record again, and the map had marked the id for
- * the first one. The node gives such a replica up, also after its log has dropped the damage. */
+/* Returns true if the node dropped a damaged REPLICA record or wrote it again, and the map had marked
+ * the id for the damaged one. The node gives such a replica up, also after its log has dropped the damage. */
 static bool has_lost_birth(const struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     const struct cluster_map *map = moves_map(sim);
@@ -154,7 +154,9 @@ static bool has_lost_birth(const struct sim *sim, const struct sim_host *host, u
         return false;
     const struct cluster_map_replica *marked = cluster_map_replica_on(found, host->id);
     const struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    return marked->used && marked->used_by != replica->birth_incarnation && !replica->has_begun;
+    bool lacks_record =
+        marked->used_by != replica->birth_incarnation || (replica->damaged && replica->drop_logged);
+    return marked->used && lacks_record && !replica->has_begun;
 }
 
 /* A recovery gives up a replica that was not born yet. A node that is to leave does not build it again. */

@@ -61,9 +61,12 @@ static bool is_overloaded(const struct router_lane *lane, size_t limit)
  * window with only a few of them makes the latency swing. The target allows for both, so that window would grow. */
 size_t router_lane_batch_max(const struct router_lane *lane)
 {
+    const struct router_lane *spanning = &lane->group->lanes[ROUTER_LANE_SPANNING];
     size_t limit = lane->window.allowed;
-    if (lane->kind == ROUTER_LANE_WRITES)
-        limit = base_earlier(limit, lane->group->lanes[ROUTER_LANE_SPANNING].window.allowed);
+    /* A window grows only by its answers. Batches of one key span no shards, so an unused window would keep them small. */
+    if (lane->kind == ROUTER_LANE_WRITES &&
+        (spanning->work > 0 || spanning->answered_us + RECENT_US >= lane->answered_sent_us))
+        limit = base_earlier(limit, spanning->window.allowed);
     return is_overloaded(lane, limit) ? base_earlier(limit, ROUTER_WINDOW_FIRST) / BATCHES_MIN
                                       : SIZE_MAX;
 }

@@ -123,6 +123,7 @@ cc_library(
     ],
     hdrs = [
         "keyspace.h",
+        "owed.h",
         "publisher.h",
     ],
     copts = TORC_CORE_COPTS,

@@ -6,6 +6,7 @@
 #include "lib/base/key.h"
 #include "lib/base/mutant.h"
 #include "lib/base/search.h"
+#include "lib/wire/owed.h"
 
 enum {
     QUEUE_SIZE_PAUSE = 1 << 20,
@@ -13,6 +14,7 @@ enum {
     QUEUE_SIZE_MAX = 1 << 30,
     ASKED_MAX = 1024, /* Further tickets wait here, so that the sequencer's list stays short. */
     KEYS_SIZE_MAX = 1 << 20, /* A larger ticket is for all keys. */
+    COMMITS_SIZE_MAX = 256 * WIRE_OWED_COMMIT_SIZE,
 
     RENEW_US = WIRE_RELAY_RENEW_MS * 1000,
     /* A batch that goes into a session which has ended is lost. So after a longer pause the publisher first asks. */
@@ -26,6 +28,7 @@ enum {
     /* By then the sequencer has either taken the last batch, or ended the session. */
     GIVE_UP_US = WIRE_SESSION_SILENT_MS * 1000,
     SETTLE_US = 2 * ANSWER_US, /* Another publisher may first have asked the dead sequencer. */
+    COMMITS_US = 100 * 1000,   /* A node lists its applied commits no more often. */
 };
 
 struct ticket {
@@ -67,6 +70,10 @@ struct wire_publisher {
     size_t ticket_count, ticket_capacity;
     uint64_t last_ticket;
     size_t wanted_count;
+
+    uint64_t doubted;
+    struct base_builder commits; /* The next WIRE_COMMITS_APPLIED. */
+    uint64_t commits_at_us;
 };
 
 struct wire_publisher *wire_publisher_new(const struct base_allocator *allocator,
@@ -78,6 +85,7 @@ struct wire_publisher *wire_publisher_new(const struct base_allocator *allocator
                                          .attempt = 1,
                                          .unanswered_us = BASE_NEVER,
                                          .timeout_us = BASE_NEVER,
+                                         .commits = base_builder_empty(allocator),
                                          .batch = base_builder_empty(allocator),
                                          .queue = base_builder_empty(allocator)};
     return publisher;
@@ -90,6 +98,7 @@ void wire_publisher_free(struct wire_publisher *publisher)
         base_builder_fini(&publisher->tickets[i].keys);
     base_array_free(allocator, publisher->tickets, &publisher->ticket_capacity,
                     sizeof(*publisher->tickets));
+    base_builder_fini(&publisher->commits);
     base_builder_fini(&publisher->batch);
     base_builder_fini(&publisher->queue);
     base_free(allocator, publisher, sizeof(*publisher));
@@ -171,8 +180,8 @@ bool wire_publisher_has_room(const struct wire_publisher *publisher)
 
 bool wire_publisher_is_drained(const struct wire_publisher *publisher)
 {
-    return publisher->session.is_down ||
-           (publisher->taken == publisher->added && !publisher->may_be_bound);
+    return publisher->session.is_down || (publisher->taken == publisher->added &&
+                                          publisher->commits.size == 0 && !publisher->may_be_bound);
 }
 
 /* ---- Tickets ---- */
@@ -276,6 +285,62 @@ static void tickets_ask(struct wire_publisher *publisher)
     }
 }
 
+/* ---- Late commits ---- */
+
+uint16_t wire_publisher_tag(const struct wire_publisher *publisher, uint64_t ticket,
+                            bool has_publish)
+{
+    if (ticket == 0)
+        return 0;
+    uint16_t session =
+        wire_publisher_has_lost(publisher, ticket) ? 0 : wire_owed_session(publisher->attempt);
+    return WIRE_OWES_EVENTS | (has_publish ? WIRE_OWES_ANY_MESSAGE : 0) | session;
+}
+
+void wire_publisher_doubt(struct wire_publisher *publisher, uint64_t count)
+{
+    publisher->doubted = count;
+}
+
+/* Without a sequencer the queue is bounded, so a long list becomes a loss. */
+static void commits_enqueue(struct wire_publisher *publisher)
+{
+    if (publisher->session.is_down)
+        (void)wire_publisher_add(publisher, (struct wire_published){.kind = WIRE_LOST_ALL});
+    else
+        enqueue(publisher,
+                &(struct wire_published){.kind = WIRE_COMMITS_APPLIED,
+                                         .text = base_builder_bytes(&publisher->commits)});
+    base_builder_clear(&publisher->commits);
+}
+
+/* If any commit of a sender and tag is in doubt, then so is the one with the lowest number. */
+void wire_publisher_note_commit(struct wire_publisher *publisher, struct wire_client_id client,
+                                uint64_t number)
+{
+    for (size_t i = 0; i < publisher->commits.size; i += WIRE_OWED_COMMIT_SIZE) {
+        uint8_t *at = publisher->commits.data + i;
+        uint64_t listed = base_get_le64(at + 16);
+        if (base_get_le64(at) == client.high && base_get_le64(at + 8) == client.low &&
+            wire_owed_tag(listed) == wire_owed_tag(number)) {
+            base_put_le64(at + 16, base_earlier(listed, number));
+            return;
+        }
+    }
+    if (publisher->commits.size == COMMITS_SIZE_MAX)
+        commits_enqueue(publisher);
+    uint8_t *at = base_builder_grow(&publisher->commits, WIRE_OWED_COMMIT_SIZE);
+    base_put_le64(at, client.high);
+    base_put_le64(at + 8, client.low);
+    base_put_le64(at + 16, number);
+}
+
+static uint64_t commits_due_us(const struct wire_publisher *publisher)
+{
+    return publisher->commits.size > 0 && publisher->session.is_open ? publisher->commits_at_us
+                                                                     : BASE_NEVER;
+}
+
 /* ---- The end of a session ---- */
 
 static bool returns_ticket(struct base_bytes items)
@@ -336,7 +401,7 @@ static bool has_work(const struct wire_publisher *publisher)
 {
     return publisher->receives || publisher->keyspace_events != 0 || publisher->may_be_bound ||
            publisher->ticket_count > 0 || publisher->taken < publisher->added ||
-           publisher->unanswered_us != BASE_NEVER;
+           publisher->commits.size > 0 || publisher->unanswered_us != BASE_NEVER;
 }
 
 static bool may_begin_batch(const struct wire_publisher *publisher)
@@ -369,6 +434,7 @@ static void submission_make(struct wire_publisher *publisher, uint64_t now_us,
     out->submit.receives = publisher->receives;
     out->submit.is_bound = publisher->is_bound;
     out->submit.keyspace_events = publisher->keyspace_events;
+    out->submit.doubted = publisher->doubted;
     publisher->may_be_bound |= publisher->is_bound;
     if (has_batch)
         publisher->batch_asked_us = publisher->asked_us;
@@ -387,6 +453,10 @@ bool wire_publisher_turn(struct wire_publisher *publisher, const uint32_t *nodes
         now_us >= publisher->unanswered_us + GIVE_UP_US)
         session_end(publisher, true /* is_down */);
     tickets_ask(publisher);
+    if (now_us >= commits_due_us(publisher)) {
+        commits_enqueue(publisher);
+        publisher->commits_at_us = now_us + COMMITS_US;
+    }
     if (now_us >= publisher->timeout_us)
         publisher->target = publisher->session.node = 0;
     if (may_begin_batch(publisher) && now_us - publisher->answered_us >= FRESH_US)
@@ -413,8 +483,8 @@ uint64_t wire_publisher_wake_at_us(const struct wire_publisher *publisher)
 {
     if (may_begin_batch(publisher) || may_ask(publisher))
         return 0;
-    return has_work(publisher) ? base_earlier(publisher->due_us, publisher->timeout_us)
-                               : BASE_NEVER;
+    uint64_t at_us = base_earlier(publisher->due_us, publisher->timeout_us);
+    return has_work(publisher) ? base_earlier(at_us, commits_due_us(publisher)) : BASE_NEVER;
 }
 
 /* ---- Answers ---- */

@@ -72,6 +72,17 @@ bool wire_publisher_has_room(const struct wire_publisher *publisher);
 /* Whether the process can exit without a loss, or waiting would not help. */
 bool wire_publisher_is_drained(const struct wire_publisher *publisher);
 
+/* ---- Late commits (lib/wire/owed.h) ---- */
+
+/* Returns the tag for a request under this ticket, or 0 for the ticket 0. */
+uint16_t wire_publisher_tag(const struct wire_publisher *publisher, uint64_t ticket,
+                            bool has_publish);
+/* Tagged requests up to this count may take effect although the sender has given them up. Call it before the next turn. */
+void wire_publisher_doubt(struct wire_publisher *publisher, uint64_t count);
+/* Only for a node: a tagged request has taken effect. */
+void wire_publisher_note_commit(struct wire_publisher *publisher, struct wire_client_id client,
+                                uint64_t number);
+
 /* ---- The session ---- */
 
 struct wire_session {

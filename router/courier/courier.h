@@ -288,7 +288,8 @@ struct router_courier_request {
         spent_us; /* So much of its timeout has passed before, in earlier steps of a transaction. */
     /* Not 0: from router_courier_instant, for a linearizable read in one group. See `is_unchanged`. */
     uint64_t instant;
-    void *call; /* `done` gets both with the outcome. */
+    uint16_t tag; /* From wire_publisher_tag. */
+    void *call;   /* `done` gets both with the outcome. */
     uint32_t part;
 };
 /* Returns a name for the present instant. All reads that are unchanged since one instant have seen one state of the

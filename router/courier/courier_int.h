@@ -73,6 +73,7 @@ struct router_request {
     uint8_t queue;                 /* enum router_queue, while it is THROTTLED. */
     uint8_t lane_kind;             /* enum router_lane_kind, by its operations alone. */
     bool writes;                   /* An operation may change something. */
+    uint16_t tag;                  /* The high bits of its number (lib/wire/owed.h). */
     uint32_t published_events;     /* See router_notifications_published. */
     struct value_cost cost;        /* The cost of its operations, if it is not whole. */
     /* The request was sent, and contains its last time (docs/understand/writes.md#retries). Its bytes
@@ -452,6 +453,7 @@ struct router_courier {
 
     struct router_users_copy users;
 
+    uint64_t doubted; /* See wire_publisher_doubt. */
     uint64_t number_last, serial_last, instant_last;
     size_t recipient_count, request_count, bytes_size; /* Under way. */
     size_t stale_count;                                /* Requests that any replica may answer. */

@@ -324,6 +324,7 @@ uint64_t router_relay_send(struct router_relay *relay)
     if (relay->has_blind_write && router_relay_is_sequenced(relay) &&
         router_notifications_are_on(courier->map, WIRE_KEYSPACE_OF_COMMAND))
         wire_publisher_lose_events(relay->publisher);
+    wire_publisher_doubt(relay->publisher, courier->doubted);
     relay->has_blind_write &= courier->map == NULL;
     uint64_t at_us = send_to_relays(relay);
     struct wire_submission submission;

@@ -7,6 +7,7 @@
 #include "lib/base/hlc.h"
 #include "lib/base/mutant.h"
 #include "lib/base/prefetch.h"
+#include "lib/wire/owed.h"
 #include "router/courier/notifications.h"
 #include "router/courier/state.h"
 #include "router/courier/waits.h"
@@ -280,6 +281,9 @@ struct router_request *router_request_new_whole(struct router_courier *courier,
     base_builder_append(&request->bytes, added->ops);
     courier->bytes_size += added->ops.size;
     wire_request_end(request->bytes.data, request->bytes.size, added->op_count);
+    request->tag = added->tag;
+    if (request->tag != 0)
+        router_request_renumber(courier, request);
     courier->stale_count += request->stale;
     if (request->stale)
         base_put_le64(request->bytes.data + ROUTER_LAST_TIME_AT, added->staleness_ms);
@@ -300,7 +304,7 @@ void router_request_renumber(struct router_courier *courier, struct router_reque
 {
     uint8_t flags = request->bytes.data[1];
     remove_by_number(courier, request);
-    request->number = ++courier->number_last;
+    request->number = (uint64_t)request->tag << WIRE_OWED_TAG_SHIFT | ++courier->number_last;
     wire_request_begin(request->bytes.data, request->bytes.size, courier->config.client,
                        request->number, 0 /* last time: set when it is sent */, flags);
     wire_request_end(request->bytes.data, request->bytes.size,

@@ -8,6 +8,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/mutant.h"
+#include "lib/wire/owed.h"
 #include "lib/wire/round.h"
 #include "router/courier/state.h"
 #include "router/courier/waits.h"
@@ -105,6 +106,9 @@ void router_request_finish(struct router_courier *courier, struct router_request
 {
     if (courier->reports_writes && request->writes)
         writes_report(courier, request, outcome);
+    if (request->tag != 0 && outcome->type == ROUTER_UNKNOWN &&
+        wire_owed_count(request->number) > courier->doubted)
+        courier->doubted = wire_owed_count(request->number);
     request_forget(courier, request);
     router_request_tell(courier, request, outcome, answer, request->recipient_count);
     request->recipient_count = 0;

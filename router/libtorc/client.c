@@ -173,6 +173,8 @@ static void request_send(struct libtorc_client *client, struct libtorc_call *cal
         .flags = call->flags,
         .staleness_ms = call->staleness_ms,
         .deadline_us = call->deadline_us,
+        .tag = wire_publisher_tag(router_relay_publisher(client->relay), call->ticket,
+                                  false /* has_publish */),
         .call = tag_of(call),
     };
     if (libtorc_events_are_on(router_courier_map(client->courier), call))

@@ -45,6 +45,7 @@ cc_library(
         "transactions.h",
         "upkeep.h",
         "waiting.h",
+        "witness.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [

@@ -13,6 +13,7 @@ struct pending_slot {
     uint64_t route;
     struct shard_wait wait;
     uint64_t clock;
+    uint32_t muted_events;
     uint32_t before, after; /* Neighbours in the list. PENDING_NONE: there is none. */
 };
 
@@ -22,6 +23,7 @@ struct shard_pending {
     struct base_hash_table index; /* Numbers of the used slots, by client and number. */
     uint32_t slot_count, used, used_max;
     uint32_t first, last, free;
+    uint32_t muted_events; /* The removed requests had these. */
 };
 
 static void grow(struct shard_pending *pending);
@@ -143,6 +145,26 @@ uint64_t *shard_pending_clock(struct shard_pending *pending, struct wire_client_
     return at == PENDING_NONE ? NULL : &pending->slots[at].clock;
 }
 
+void shard_pending_mute_newest(struct shard_pending *pending, uint32_t muted_events)
+{
+    TORC_ASSERT(pending->last != PENDING_NONE);
+    pending->slots[pending->last].muted_events = muted_events;
+}
+
+uint32_t shard_pending_muted(const struct shard_pending *pending, struct wire_client_id client,
+                             uint64_t number)
+{
+    uint32_t at = find(pending, id_hash(client, number), client, number);
+    return at == PENDING_NONE ? 0 : pending->slots[at].muted_events;
+}
+
+uint32_t shard_pending_take_muted(struct shard_pending *pending)
+{
+    uint32_t muted_events = pending->muted_events;
+    pending->muted_events = 0;
+    return muted_events;
+}
+
 bool shard_pending_next(const struct shard_pending *pending, uint32_t *cursor,
                         struct shard_pending_item *ret_item)
 {
@@ -184,6 +206,7 @@ static void slot_remove(struct shard_pending *pending, uint32_t taken)
         pending->slots[slot->after].before = slot->before;
     slot->after = pending->free;
     pending->free = taken;
+    pending->muted_events |= slot->muted_events;
     TORC_ASSERT(pending->used > 0);
     pending->used--;
 }

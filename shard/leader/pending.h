@@ -51,6 +51,14 @@ bool shard_pending_take_with_wait(struct shard_pending *pending, struct wire_cli
 bool shard_pending_take_oldest(struct shard_pending *pending, uint64_t *ret_number,
                                uint64_t *ret_route);
 
+/* Sets Request.muted_events of the request that was just added. At first it is 0. */
+void shard_pending_mute_newest(struct shard_pending *pending, uint32_t muted_events);
+/* Returns that value. 0 if the request is not in the table. */
+uint32_t shard_pending_muted(const struct shard_pending *pending, struct wire_client_id client,
+                             uint64_t number);
+/* Returns the union of the values of the requests that were removed since the last call. */
+uint32_t shard_pending_take_muted(struct shard_pending *pending);
+
 struct shard_pending_item {
     uint64_t number, route;
     struct shard_wait wait;

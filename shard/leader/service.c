@@ -343,6 +343,7 @@ void service_start_write(struct shard_service *service, const struct wire_reques
         stage = service_block_cause(service, request);
     *shard_pending_add(service->pending, request->client, request->number, route) =
         shard_wait_begin(stage, turn->now_ms);
+    shard_pending_mute_newest(service->pending, service->muted_events);
     if (stage != SHARD_WAITS_AS_WRITE || service->rounds.has_met)
         *shard_pending_clock(service->pending, request->client, request->number) =
             service_came_clock(service);
@@ -473,6 +474,7 @@ static void sort_request(struct shard_service *service, const struct wire_reques
                          struct shard_turn *turn)
 {
     if (wire_request_writes(request)) {
+        service->muted_events = batch->muted_events;
         admit_write(service, request, batch->route, stamp, turn);
     } else if (request->flags == WIRE_REQUEST_QUORUM) {
         service_list_append(service, &service->quorum_reads, request->encoded);
@@ -640,6 +642,10 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
 {
     shard_machine_applied(service->machine);
     shard_feed_report(service->feed, turn);
+    bool has_sequencer = service->config.map->feature_level >= CLUSTER_LEVEL_SAFE;
+    shard_witness_report(&service->witness, service->outcomes,
+                         service->expiries.leads || shard_service_may_publish(service),
+                         has_sequencer ? service->config.publisher : NULL);
     uint64_t mark = shard_expiries_publish(&service->expiries);
     size_t cursor = 0;
     struct shard_outcome outcome;
@@ -683,12 +689,15 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
     struct consensus_info info;
     shard_group_info(service->group, &info);
     shard_expiries_follow(&service->expiries, &info, turn->now_ms);
+    shard_witness_follow(&service->witness, &info);
     service->fetch.awaited = NULL;
     while ((event = shard_group_turn(service->group, turn, &output)) != SHARD_GROUP_IDLE) {
         if (event == SHARD_GROUP_DECIDED) {
             shard_expiries_applying(&service->expiries, &output.apply);
             enum torc_status status = service_fetch_apply(service, &output, turn->now_ms);
             shard_turn_add_work(turn, entry_work + shard_machine_take_work(service->machine));
+            if (status == TORC_OK)
+                shard_witness_applied(&service->witness, output.apply.slot, service->outcomes);
             shard_group_applied(service->group, status);
         } else if (event == SHARD_GROUP_APPLIED) {
             take_outcomes(service, turn);
@@ -707,6 +716,11 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
 bool shard_service_may_publish(const struct shard_service *service)
 {
     return service->expiries.last_slot != 0;
+}
+
+uint32_t shard_service_take_muted(struct shard_service *service)
+{
+    return shard_pending_take_muted(service->pending);
 }
 
 bool shard_service_awaits_rows(const struct shard_service *service)

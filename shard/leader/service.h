@@ -62,6 +62,8 @@ void shard_service_trim(struct shard_service *service, size_t keep_max);
 
 /* Whether it has proposed entries whose expiries it has not published yet. */
 bool shard_service_may_publish(const struct shard_service *service);
+/* Returns the muted_events of the writes that the leader has answered or given up since the last call. */
+uint32_t shard_service_take_muted(struct shard_service *service);
 
 /* Lends the service the group that it drives. Call it once, before any request or turn. */
 void shard_service_attach(struct shard_service *service, struct shard_group *group);
@@ -73,7 +75,8 @@ struct shard_request_batch { /* One REQUEST message. */
     struct base_bytes requests;
     /* The sender's role may not send requests that write, or those of a loader (WIRE_LOADER_HIGH). */
     bool denies_writes, denies_loads;
-    uint64_t question; /* Not 0: reads may be answered with a claim. See Request.question. */
+    uint64_t question;     /* Not 0: reads may be answered with a claim. See Request.question. */
+    uint32_t muted_events; /* As in Request. */
 };
 
 /* Takes the requests of a message. Each gets exactly one answer, now or later: its outcome, a

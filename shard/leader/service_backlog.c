@@ -114,6 +114,7 @@ static void hold(struct shard_service *service, const struct wire_request *reque
     }
     *shard_pending_add(service->pending, request->client, request->number, route) =
         shard_wait_begin(is_paced ? WIRE_CAUSE_PACED : WIRE_CAUSE_BACKLOG, turn->now_ms);
+    shard_pending_mute_newest(service->pending, service->muted_events);
 }
 
 /* Holds or refuses a write for the throttle. False: the write may start. */
@@ -174,6 +175,7 @@ static void leave(struct shard_service *service, const struct shard_held *held, 
     struct wire_request request = request_of(held);
     uint64_t route;
     struct shard_wait waited;
+    service->muted_events = shard_pending_muted(service->pending, request.client, request.number);
     if (!shard_pending_take_with_wait(service->pending, request.client, request.number, &route,
                                       &waited) ||
         !service_admit_write(service, &request, route, service->leadership.stamp, turn))

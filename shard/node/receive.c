@@ -205,7 +205,8 @@ static bool receive_part(struct shard_node *node, const struct node_sender *send
                                         .requests = requests,
                                         .denies_writes = !access_role_writes(sender->role),
                                         .denies_loads = !access_role_loads(sender->role),
-                                        .question = part->question};
+                                        .question = part->question,
+                                        .muted_events = part->muted_events};
     if (shard_service_request(replica->service, &batch, &core->clocks, &core->turn) > 0)
         node_audit_denial(core, sender->caller, batch.denies_writes ? "write" : "restore a backup");
     if (shard_service_leads(replica->service))

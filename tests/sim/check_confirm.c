@@ -6,6 +6,7 @@
  * checker looks at each claim, each confirmation, and each answer that a router uses.
  */
 #include "lib/base/assert.h"
+#include "lib/wire/owed.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/protocol.h"
@@ -148,8 +149,8 @@ void check_confirm_used(void *context, struct wire_client_id client,
     const struct sim_router *router = &sim->routers[client.high - 1];
     struct base_bytes rest = confirmed->answers;
     for (struct wire_answer answer; wire_answer_read(rest, &answer) == TORC_OK;) {
-        TORC_ASSERT(answer.number < router->request_count);
-        const struct sim_request *request = &router->requests[answer.number];
+        TORC_ASSERT(wire_owed_count(answer.number) < router->request_count);
+        const struct sim_request *request = &router->requests[wire_owed_count(answer.number)];
         uint32_t count = count_support(router, request, confirmed);
         check_read_leader(sim, confirmed->group, confirmed->claim.generation, request->asked_us);
         if (2 * count <= confirmed->claim.voter_count)

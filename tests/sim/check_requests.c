@@ -11,9 +11,11 @@
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 #include "lib/wire/bundle.h"
+#include "lib/wire/owed.h"
 
 static struct sim_request *request_of(struct sim *sim, struct sim_router *router, uint64_t number)
 {
+    number = wire_owed_count(number);
     TORC_ASSERT(number < SIM_REQUESTS_MAX);
     router->requests =
         base_array_reserve(sim->allocator, router->requests, &router->requests_capacity,

@@ -440,6 +440,7 @@
 /* Publishers and subscribers. */
 {"TICKET_NOT_AWAITED", "pubsub", IN_CI, "--messages"},
 {"TICKET_LOSS_UNTOLD", "pubsub", IN_LONG, "--messages --seed 18"},
+{"LATE_COMMIT_UNTOLD", "pubsub", IN_LONG, "--messages --seed 93"},
 {"MESSAGE_NOT_AWAITED", "pubsub", IN_LONG, "--messages --seed 7"},
 {"MESSAGE_GAP_IGNORED", "pubsub", IN_LONG, "--messages --seed 17"},
 {"SUBSCRIBER_OUTLIVES_SESSION", "pubsub", IN_LONG, "--messages --seed 39"},

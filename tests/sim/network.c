@@ -186,7 +186,8 @@ void network_send(struct sim *sim, struct sim_head head, struct base_bytes bytes
         return;
     }
     for (uint32_t i = 0, count = packet->copies; i < count; i++)
-        sim_push(sim, (struct sim_event){.at_us = arrival_us(sim, packet, bytes.data[5]),
+        sim_push(sim, (struct sim_event){.at_us = arrival_us(sim, packet, bytes.data[5]) +
+                                                  messages_delay_us(sim, &head, bytes),
                                          .type = SIM_PACKET,
                                          .place = head.to,
                                          .packet = packet});

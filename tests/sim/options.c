@@ -527,8 +527,9 @@ void sim_options_draw_messages(struct sim_options *options)
             options->faults |= (uint64_t)chance(prng, 250) << aimed[i];
         options->faults |= (uint64_t)options->has_homes << SIM_FAULT_pauses;
     }
-    /* A write that times out closes subscribers. So planned work needs the timeout and the room of production. */
-    if (options->seed % 4 == 0 || options->narrowing.faults_given) {
+    /* A write that times out closes subscribers. So planned work needs the timeout and the room of production.
+     * So do the commits that must outlive their tickets. */
+    if (options->seed % 4 == 0 || options->seed % 8 == 5 || options->narrowing.faults_given) {
         options->request_timeout_ms = 5000;
         options->node.waiting_bytes_max = 0;
         options->node.records_bytes_max = options->node.memory.memory_records = 4 << 20;

@@ -282,6 +282,8 @@ static void print_items(struct base_bytes items)
     for (struct wire_published item; wire_published_next(&items, &item);) {
         if (item.kind == WIRE_LEADER_REPLACED)
             printf(", succeeds n%llu", (unsigned long long)base_get_le64(item.channel.data));
+        else if (item.kind == WIRE_COMMITS_APPLIED)
+            printf(", has applied commits with messages");
         else if (item.kind >= WIRE_TICKET_ASKED)
             printf(", %s ticket %llu", item.kind == WIRE_TICKET_ASKED ? "wants" : "returns",
                    (unsigned long long)base_get_le64(item.channel.data));

@@ -1,6 +1,7 @@
 #include "router/transaction/state/batch.h"
 
 #include "lib/base/assert.h"
+#include "lib/wire/publisher.h"
 #include "router/command/local/time.h"
 #include "router/connection/waits.h"
 
@@ -179,6 +180,18 @@ bool router_batch_lacks_time(struct router_batch *batch, const struct base_build
     return true;
 }
 
+/* The first ticket is lost whenever the second is. */
+static uint16_t tag_of(const struct router_batch *batch)
+{
+    if (batch->publishing.tickets[0] == 0)
+        return 0;
+    const struct router_transaction *at = batch->first;
+    while (at != NULL && !at->has_publish)
+        at = at->next_in_batch;
+    return wire_publisher_tag(router_relay_publisher(batch->router->relay),
+                              batch->publishing.tickets[0], at != NULL);
+}
+
 void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part)
 {
     struct base_builder *ops = &router_transactions_of(batch->router)->ops;
@@ -200,6 +213,7 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
                                     bounded && batch->has_company ? shared_us : BASE_NEVER),
         .spent_us = (uint32_t)(fresh_us - base_earlier(fresh_us, batch->deadline_us)),
         .instant = batch->phase == ROUTER_PHASE_RUNNING ? batch->instant : 0,
+        .tag = tag_of(batch),
         .call = batch->first->call,
         .part = part,
     };

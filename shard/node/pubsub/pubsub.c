@@ -416,6 +416,18 @@ void node_pubsub_note_muted(struct node_pubsub *pubsub, uint32_t muted_events)
         wire_publisher_lose_events(node->publisher);
 }
 
+/* A write may take effect long after it has come, and the setting may have gained a class meanwhile. If the leader has
+ * given the write up, the next one decides it before serving any read. */
+static void muted_writes_note(struct node_pubsub *pubsub)
+{
+    const struct node_core *node = pubsub->node;
+    for (size_t i = 0; i < node->replica_count; i++) {
+        if (node->replicas[i]->service != NULL)
+            node_pubsub_note_muted(pubsub, shard_service_take_muted(node->replicas[i]->service) &
+                                               ~(uint32_t)WIRE_KEYSPACE_MISS);
+    }
+}
+
 /* No peer hears a node that has left the map. So one that may leave it counts only while it leads. */
 static bool may_owe_events(const struct node_pubsub *pubsub)
 {
@@ -444,6 +456,8 @@ static void publisher_turn(struct node_pubsub *pubsub)
     struct wire_submission submission;
     uint32_t nodes[CLUSTER_REPLICAS_MAX];
     const uint32_t events = events_of(&node->map);
+    if (events != 0)
+        muted_writes_note(pubsub);
     wire_publisher_bind(node->publisher, events,
                         events != 0 && (may_owe_events(pubsub) ||
                                         wire_publisher_session(node->publisher)->is_down));

@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 #include "lib/base/mutant.h"
+#include "lib/wire/owed.h"
 #include "lib/wire/publisher.h"
 #include "shard/node/pubsub/relay_int.h"
 
@@ -116,24 +117,31 @@ static struct shard_session *session_begin(struct shard_sequencer *sequencer,
     return session;
 }
 
+static struct shard_session *session_find(const struct shard_sequencer *sequencer, uint64_t high,
+                                          uint64_t low)
+{
+    for (size_t i = 0; i < sequencer->count; i++) {
+        struct shard_session *session = &sequencer->sessions[i];
+        if (session->state.publisher_high == high && session->state.publisher_low == low)
+            return session;
+    }
+    return NULL;
+}
+
 /* Finds or begins the session of a SUBMIT. NULL: it has ended, or there is no room. */
 static struct shard_session *session_of(struct shard_sequencer *sequencer,
                                         const Torc__Wire__Relay *body)
 {
     const Torc__Wire__Submit *submit = body->submit;
-    for (size_t i = 0; i < sequencer->count; i++) {
-        struct shard_session *session = &sequencer->sessions[i];
-        if (session->state.publisher_high != body->publisher_high ||
-            session->state.publisher_low != body->publisher_low)
-            continue;
-        if (session->state.attempt >= submit->attempt)
-            return session->state.attempt == submit->attempt &&
-                           (submit->session == 0 || submit->session == session->state.id)
-                       ? session
-                       : NULL;
+    struct shard_session *session =
+        session_find(sequencer, body->publisher_high, body->publisher_low);
+    if (session != NULL && session->state.attempt >= submit->attempt)
+        return session->state.attempt == submit->attempt &&
+                       (submit->session == 0 || submit->session == session->state.id)
+                   ? session
+                   : NULL;
+    if (session != NULL)
         session_end(sequencer, session);
-        break;
-    }
     return submit->session == 0 ? session_begin(sequencer, body) : NULL;
 }
 
@@ -212,6 +220,29 @@ static bool is_busy(const struct shard_sequencer *sequencer, uint64_t now_ms)
     return false;
 }
 
+/* While the session that granted a commit's ticket lasts, its publisher either has the ticket or has published the messages,
+ * unless it has given the commit up. In all other cases the loss may have been reported before the commit took effect. */
+static void commits_take(struct shard_sequencer *sequencer, struct base_bytes commits)
+{
+    uint16_t lost = 0;
+    for (size_t i = 0; i + WIRE_OWED_COMMIT_SIZE <= commits.size; i += WIRE_OWED_COMMIT_SIZE) {
+        const uint8_t *at = commits.data + i;
+        const struct shard_session *sender =
+            session_find(sequencer, base_get_le64(at), base_get_le64(at + 8));
+        uint64_t number = base_get_le64(at + 16);
+        /* A delayed first SUBMIT can begin an ended session again, but that never takes a batch. */
+        if (sender == NULL || sender->state.number == 0 ||
+            wire_owed_count(number) <= sender->state.doubted ||
+            (wire_owed_tag(number) & WIRE_OWED_SESSION) != wire_owed_session(sender->state.attempt))
+            lost |= wire_owed_tag(number);
+    }
+    const struct wire_published loss = (lost & WIRE_OWES_ANY_MESSAGE) != 0
+                                           ? (struct wire_published){.kind = WIRE_LOST_ALL}
+                                           : wire_lost_events();
+    if (lost != 0 && !TORC_MUTANT(LATE_COMMIT_UNTOLD))
+        wire_published_append(&sequencer->stream, &loss);
+}
+
 /* False: there is no room for one of its tickets. */
 static bool batch_take(struct shard_sequencer *sequencer, uint64_t session, struct base_bytes batch,
                        uint64_t now_ms)
@@ -226,6 +257,8 @@ static bool batch_take(struct shard_sequencer *sequencer, uint64_t session, stru
             fits &= shard_tickets_add(&sequencer->tickets, session, number, item.text);
         else if (item.kind == WIRE_LEADER_REPLACED)
             shard_absence_report(sequencer, (uint32_t)number, now_ms);
+        else if (item.kind == WIRE_COMMITS_APPLIED)
+            commits_take(sequencer, item.text);
         else if (number != 0)
             (void)shard_tickets_remove(&sequencer->tickets, session, number);
     }
@@ -267,6 +300,7 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
     session->state.asked_us = submit->asked_us;
     session->state.receives &= submit->receives;
     session->state.is_bound = submit->is_bound;
+    session->state.doubted = submit->doubted;
     session->state.node = from.node;
     session->address = from;
     session->heard_ms = now_ms;

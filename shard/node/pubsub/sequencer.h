@@ -8,6 +8,7 @@
  * Invariants:
  *   1. The stream has all messages behind the confirmed position of each receiving session.
  *   2. A session that ends with a granted ticket on keys, or bound, leaves the notice of a loss in the stream.
+ *      So does a commit that a node has applied, if its ticket may have ended without its messages.
  *   3. While keyspace notifications are on, each node with keys has a session that knows the setting, or an absence.
  *   4. A router is told that its subscription is known only when each router with a lease has it in its sums.
  */

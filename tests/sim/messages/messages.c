@@ -5,6 +5,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
+#include "lib/wire/bundle.h"
 #include "lib/wire/publisher.h"
 #include "router/libtorc/client.h"
 #include "shard/machine/txn/txn.h"
@@ -67,6 +68,9 @@ struct sim_messages {
         uint8_t type;
         uint64_t until_us;
     } outage;
+    uint64_t delay_us;      /* For the writes that the second router sends now. */
+    bool has_quiet_routers; /* No router publishes. */
+    bool reloads;           /* The first publisher is to read all hot keys. */
 };
 
 bool messages_are_planned(const struct sim *sim)
@@ -245,6 +249,16 @@ static void log_ask(struct sim *sim, struct probe *probe, struct asked asked, ui
         ask(sim, probe, asked, "APPEND " KEY_FORMAT " %05u", RECORD_LOG, key, asked.number);
     else
         ask(sim, probe, asked, "STRLEN " KEY_FORMAT, RECORD_LOG, key);
+}
+
+static void reload_ask(struct sim *sim, struct probe *probe)
+{
+    sim->messages->reloads = false;
+    for (uint32_t hot = 0; hot < HOT_KEYS; hot++) {
+        const struct asked asked = {ROLE_COMMIT, commit_new(sim, probe)};
+        ask(sim, probe, asked, "STRLEN " KEY_FORMAT, RECORD_LOG,
+            log_use(sim, asked.number, hot, false /* writes */));
+    }
 }
 
 static void event_ask(struct sim *sim, struct probe *probe, struct asked asked)
@@ -646,7 +660,9 @@ static void probe_ask(struct sim *sim, struct sim_router *router, struct probe *
             all->setting);
     if (all->stage != RUNNING || all->record.commits.count > COMMITS_MAX)
         return;
-    bool is_quiet = all->has_quiet_router && router->index == 0;
+    if (all->reloads && probe == all->probes[0])
+        reload_ask(sim, probe);
+    bool is_quiet = all->has_quiet_routers || (all->has_quiet_router && router->index == 0);
     if (!subscribes(sim, router, probe) && !is_quiet && (all->pair != 0 || sim_chance(sim, 300))) {
         if (router->is_whole && probe == first && sim_has(sim, SIM_FAULT_partitions))
             lease_user_ask(sim, probe);
@@ -697,6 +713,23 @@ bool messages_drop(const struct sim *sim, const struct sim_head *head, uint8_t t
            (head->from == outage->place || head->to == outage->place);
 }
 
+uint64_t messages_delay_us(const struct sim *sim, const struct sim_head *head,
+                           struct base_bytes bytes)
+{
+    struct wire_envelope envelope;
+    struct wire_request request;
+    if (sim->messages == NULL || sim->messages->delay_us == 0 || head->from != SIM_NODES_MAX + 1 ||
+        wire_envelope_read(bytes, &envelope) != TORC_OK || !wire_type_has_requests(envelope.type))
+        return 0;
+    for (struct base_bytes rest = envelope.payload;
+         wire_request_read(rest, &sim->map.limits, &request) == TORC_OK;
+         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size)) {
+        if (wire_request_writes(&request))
+            return sim->messages->delay_us;
+    }
+    return 0;
+}
+
 /* Any other fault would close the subscribers, and so hide what they miss. */
 static void outage_begin(struct sim *sim, enum wire_type type, uint64_t us)
 {
@@ -736,6 +769,27 @@ static void publisher_die_unheard(struct sim *sim)
         sim_router_kill(sim, &sim->routers[outage->place - SIM_NODES_MAX]);
     else
         (void)fault_crash(sim, &sim->hosts[outage->place], false /* power */);
+}
+
+/* A router dies while its commits are on their way. They arrive when the subscribers are back, and the keys have been read.
+ * Nobody else writes meanwhile, since that would make their checks fail. */
+static void commits_outlive_router(struct sim *sim)
+{
+    enum { HEALING_US = 2000000, SENDING_US = 300000, RELOAD_US = 300000, DELAY_US = 3000000 };
+    struct sim_messages *all = sim->messages;
+    const uint64_t begin_us = sim->now_us + HEALING_US;
+    fault_quiet(sim, begin_us + SENDING_US + DELAY_US);
+    network_heal(sim);
+    sim_run_until(sim, begin_us);
+    all->has_quiet_router = true;
+    all->delay_us = DELAY_US;
+    sim_run_until(sim, begin_us + SENDING_US);
+    all->delay_us = 0;
+    all->has_quiet_routers = true;
+    sim_router_kill(sim, &sim->routers[1]);
+    sim_run_until(sim, begin_us + DELAY_US - RELOAD_US);
+    all->reloads = true;
+    sim_run_until(sim, begin_us + SENDING_US + DELAY_US);
 }
 
 static bool has_outages(const struct sim *sim)
@@ -793,6 +847,8 @@ void messages_stop(struct sim *sim)
         sim_run_until(sim, sim->now_us + sim->messages->step_us);
     if (has_outages(sim) && sim->options.seed % 8 == 1)
         publisher_die_unheard(sim);
+    if (has_outages(sim) && sim->options.seed % 8 == 5)
+        commits_outlive_router(sim);
     sim->messages->stage = STOPPED;
 }
 

@@ -32,6 +32,9 @@ bool messages_act(struct sim *sim, struct sim_router *router, const struct route
 bool messages_hear(struct sim *sim, const struct libtorc_call *call);
 /* Whether an outage of these runs loses the network message. */
 bool messages_drop(const struct sim *sim, const struct sim_head *head, uint8_t type);
+/* Returns by how much a scenario delays a message that is sent now. */
+uint64_t messages_delay_us(const struct sim *sim, const struct sim_head *head,
+                           struct base_bytes bytes);
 /* A leader proposes a request. */
 void messages_note_proposed(struct sim *sim, uint32_t group, const struct wire_request *request);
 /* Call it before the faults end. Time passes. */

@@ -297,14 +297,32 @@ static void same_order_check(const struct look *look, uint32_t number)
 }
 
 /* From when on no later message can arrive without it. A write succeeds even without a sequencer, and the subscribers of
- * its events are then closed only later. So the reply counts for an event only if nothing may be lost. */
-static uint64_t placed_at(const struct look *look, uint32_t number)
+ * its events are then closed only later. The same goes for a commit that was under way when the subscription began. So
+ * their replies count only if the message is not lost. */
+static uint64_t placed_at(const struct look *look, uint32_t number, uint64_t confirmed)
 {
     const struct record_message *message = &look->record->messages.list[number];
     const struct record_commit *commit = commit_of(look->record, number);
     uint64_t at = message->heard != 0 ? message->heard : UINT64_MAX;
-    bool counts = message->channel != RECORD_EVENTS || messages_are_planned(look->sim);
+    bool counts = (message->channel != RECORD_EVENTS && commit->asked > confirmed) ||
+                  message->heard != 0 || messages_are_planned(look->sim);
     return counts && commit->replied != 0 && commit->replied < at ? commit->replied : at;
+}
+
+/* Whether the commit has certainly taken effect after the tick: it was asked later, or a command that was has not seen it. */
+static bool is_after(const struct record *record, const struct record_commit *commit, uint64_t tick)
+{
+    for (const struct record_use *use = commit->uses;
+         commit->asked < tick && use < commit->uses + commit->use_count; use++) {
+        const struct record_key *key = &record->keys.list[use->key];
+        for (const uint32_t *other = key->commits; other < key->commits + key->commit_count;
+             other++) {
+            uint32_t rank = use_of(record, *other, use->key)->rank;
+            if (rank != 0 && rank < use->rank && record->commits.list[*other].asked > tick)
+                return true;
+        }
+    }
+    return commit->asked > tick;
 }
 
 static bool subscription_check(const struct look *look,
@@ -316,11 +334,11 @@ static bool subscription_check(const struct look *look,
     for (uint32_t i = 1; i < record->messages.count; i++) {
         const struct record_commit *commit = commit_of(record, i);
         if (!matches(subscription->topic, record->messages.list[i].channel) ||
-            commit->asked < subscription->confirmed ||
             (look->arrivals[i].topics >> subscription->topic & 1) != 0 ||
-            (commit->effect != RECORD_YES && commit->heard == 0))
+            (commit->effect != RECORD_YES && commit->heard == 0) ||
+            !is_after(record, commit, subscription->confirmed))
             continue;
-        if (placed_at(look, i) < horizon)
+        if (placed_at(look, i, subscription->confirmed) < horizon)
             sim_fail(look->sim, "pubsub",
                      "subscriber %u of %s on router %u has missed %s, and has got later messages",
                      look->number, record_topic_name(subscription->topic),

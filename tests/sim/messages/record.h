@@ -5,8 +5,8 @@
  *             connection. All subscribers get their common messages in the same order, and none twice.
  *   commits   Messages of commits with a common key arrive in the order of those commits. A message arrives only if its
  *             commit has taken effect, and only when that can be read. An `expired` follows the writes of the live key, and precedes those of the next one.
- *   delivery  A subscription gets each message that was published after its confirmation, and before its UNSUBSCRIBE,
- *             unless the connection is closed first. Planned work closes no subscriber.
+ *   delivery  A subscription gets the messages of each commit that takes effect between its confirmation and its
+ *             UNSUBSCRIBE, or else the connection is closed. Planned work closes no subscriber.
  *
  * The final values of the keys tell which commits have taken effect and in which order, also if no reply has come.
  * Times are ticks of `sim->tick`, and 0 means never.

@@ -43,6 +43,7 @@ torc_unit_test(
     )
     for name, harness in [
         ("leader/expiries_test", "//tests/unit/router:two_routers"),
+        ("leader/witness_test", "//tests/unit/router:two_routers"),
         ("node/pubsub/absences_test", "//tests/lib:counting"),
         ("node/pubsub/pubsub_test", "//tests/unit/router:two_routers"),
         ("node/pubsub/sequencer_test", "//tests/unit/router:with_relays"),

@@ -1,0 +1,124 @@
+/* All logs stall while they hold a commit of the first router. The clients of the second router subscribe. */
+#include "shard/leader/witness.h"
+
+#include <criterion/criterion.h>
+
+#include "tests/lib/trio_txn.h"
+#include "tests/unit/router/two_routers.h"
+
+#define SET_AND_PUBLISH                                                                            \
+    "EVAL \"redis.call('set', KEYS[1], 'new') redis.call('publish', 'c', 'x')\" 1 k"
+
+static struct two_router *const writer = &two_routers[0], *const listener = &two_routers[1];
+static uint32_t leader; /* That of the key's shard. It is not the sequencer. */
+
+static void begin(void)
+{
+    two_begin();
+    leader = trio_leader(two_trio, 0) % 3 + 1;
+    trio_txn_lead(two_trio, trio_group_of(two_trio, "k"), leader);
+    cr_assert_str_eq(two_ask(writer, 0, "SET k old"), "+OK\r\n");
+    cr_assert(strstr(two_ask(listener, 0, "PSUBSCRIBE *"), "subscribe"));
+}
+
+TestSuite(shard_witness, .init = begin, .fini = two_end);
+
+static void logs_stall(bool stall)
+{
+    for (uint32_t node = 1; node <= 3; node++)
+        trio_disk_hold(two_trio, node, stall);
+}
+
+static void commit_begin(const char *line)
+{
+    logs_stall(true);
+    two_send(writer, 0, line);
+    two_run(50);
+}
+
+/* Waits until the subscriber is closed. It then does what the manual says, as the next client. */
+static void reconnect(uint32_t closed)
+{
+    for (int ms = 0; !listener->is_closed[closed]; ms++) {
+        cr_assert_lt(ms, 3000);
+        two_run(1);
+    }
+    cr_assert(strstr(two_ask(listener, closed + 1, "PSUBSCRIBE *"), "subscribe"));
+    cr_assert_str_eq(two_ask(listener, 7, "GET k"), "$3\r\nold\r\n");
+    cr_assert_not(listener->is_closed[closed + 1]);
+}
+
+static void commit_end(void)
+{
+    logs_stall(false);
+    two_run(300);
+    cr_assert_str_eq(two_ask(listener, 7, "GET k"), "$3\r\nnew\r\n");
+}
+
+Test(shard_witness, a_commit_that_outlives_its_router_closes_the_subscribers_again)
+{
+    commit_begin(SET_AND_PUBLISH);
+    writer->is_stopped = true;
+    reconnect(0);
+    commit_end();
+    cr_assert(listener->is_closed[1]);
+}
+
+Test(shard_witness, so_does_one_that_its_router_has_given_up)
+{
+    commit_begin(SET_AND_PUBLISH);
+    writer->loses_answers = true;
+    reconnect(0);
+    cr_assert(strstr(two_await(writer, 0), "-UNKNOWN"));
+    commit_end();
+    cr_assert(listener->is_closed[1]);
+}
+
+/* The sequencer hears only its own node. */
+Test(shard_witness, a_follower_reports_for_a_leader_that_is_not_heard)
+{
+    commit_begin(SET_AND_PUBLISH);
+    writer->is_stopped = true;
+    reconnect(0);
+    trio_lose(two_trio, WIRE_TYPE_RELAY);
+    commit_end();
+    cr_assert_eq(trio_leader(two_trio, trio_group_of(two_trio, "k")), leader);
+    cr_assert(listener->is_closed[1]);
+}
+
+/* The router has no sequencer, so its write has no ticket. */
+Test(shard_witness, a_write_without_notifications_is_reported_when_it_ends)
+{
+    cr_assert_str_eq(two_ask(writer, 0, "CONFIG SET notify-keyspace-events E$"), "+OK\r\n");
+    writer->loses_relayed = true;
+    two_run(5000);
+    cr_assert_not(listener->is_closed[0]);
+    commit_begin("SET k new");
+    writer->is_stopped = true;
+    reconnect(0);
+    commit_end();
+    cr_assert(listener->is_closed[1]);
+}
+
+Test(shard_witness, a_slow_commit_with_its_message_closes_nobody)
+{
+    commit_begin(SET_AND_PUBLISH);
+    two_run(TWO_TIMEOUT_MS);
+    commit_end();
+    cr_assert(strstr(listener->outputs[0], "pmessage") && !listener->is_closed[0]);
+}
+
+/* The sequencer has forgotten the router by the time that the node catches up. */
+Test(shard_witness, old_entries_close_nobody)
+{
+    uint32_t follower = leader % 3 + 1;
+    cr_assert_str_eq(two_ask(writer, 0, SET_AND_PUBLISH), "$-1\r\n");
+    trio_kill(two_trio, follower);
+    cr_assert_str_eq(two_ask(writer, 0, SET_AND_PUBLISH), "$-1\r\n");
+    two_run(100);
+    writer->is_stopped = true;
+    two_run(5000);
+    trio_start(two_trio, follower);
+    two_run(3000);
+    cr_assert_not(listener->is_closed[0]);
+}

@@ -443,8 +443,8 @@
 {"LATE_COMMIT_UNTOLD", "pubsub", IN_LONG, "--messages --seed 93"},
 {"MESSAGE_NOT_AWAITED", "pubsub", IN_LONG, "--messages --seed 7"},
 {"MESSAGE_GAP_IGNORED", "pubsub", IN_LONG, "--messages --seed 17"},
-{"SUBSCRIBER_OUTLIVES_SESSION", "pubsub", IN_LONG, "--messages --seed 39"},
-{"SUBSCRIBE_IGNORES_LEASES", "pubsub", IN_LONG, "--messages --seed 67"},
+{"SUBSCRIBER_OUTLIVES_SESSION", "pubsub", IN_LONG, "--messages --faults routers,long_pauses --seed 22"},
+{"SUBSCRIBE_IGNORES_LEASES", "pubsub", IN_LONG, "--messages --faults partitions --seed 9"},
 {"SEQUENCER_KEEPS_STATE", "pubsub", IN_LONG, "--messages --seed 16"},
 {"EXPIRY_LEFT_TO_SUCCESSOR", "pubsub", IN_LONG, "--messages --seed 63"},
 

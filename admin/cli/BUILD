@@ -3,9 +3,13 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 # Texts as values, and arrays. It does no I/O, so the simulator links it too.
 cc_library(
     name = "text",
-    srcs = ["text.c"],
+    srcs = [
+        "command.c",
+        "text.c",
+    ],
     hdrs = [
         "array.h",
+        "command.h",
         "text.h",
     ],
     visibility = ["//admin:__subpackages__"],
@@ -24,12 +28,16 @@ cc_library(
     name = "cli",
     srcs = glob(
         ["*.c"],
-        exclude = ["text.c"],
+        exclude = [
+            "command.c",
+            "text.c",
+        ],
     ),
     hdrs = glob(
         ["*.h"],
         exclude = [
             "array.h",
+            "command.h",
             "directory.h",
             "text.h",
         ],

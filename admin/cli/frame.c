@@ -106,8 +106,7 @@ void admin_harm(enum admin_trait kind, const char *format, ...)
     if (admin_is_dry_run) /* The result of a real run keeps the fields that scripts know. */
         admin_json_harm(kinds[at].name, text);
     fflush(stdout);
-    admin_print(stderr, "%swarning: %s\n", base_log_journal_prefix(STDERR_FILENO, LOG_WARNING),
-                text);
+    fprintf(stderr, "%swarning: %s\n", base_log_journal_prefix(STDERR_FILENO, LOG_WARNING), text);
     free(text);
 }
 

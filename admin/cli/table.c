@@ -56,8 +56,8 @@ static size_t cells_of(const char *line, size_t count_max, struct base_bytes ret
     }
 }
 
-static void line_print(const struct admin_table *table, const struct layout *layout,
-                       const struct base_bytes *cells, size_t count, FILE *out)
+static void line_print(const struct layout *layout, const struct base_bytes *cells, size_t count,
+                       FILE *out)
 {
     struct admin_text line = {""};
     for (size_t i = 0; i < count; i++) {
@@ -73,10 +73,7 @@ static void line_print(const struct admin_table *table, const struct layout *lay
     int size = (int)strlen(line.text);
     while (size > 0 && line.text[size - 1] == ' ')
         size--;
-    if (table->has_messages)
-        admin_print(out, "%.*s\n", size, line.text);
-    else
-        fprintf(out, "%.*s\n", size, line.text);
+    fprintf(out, "%.*s\n", size, line.text);
 }
 
 void admin_table_print(struct admin_table *table, FILE *out)
@@ -102,9 +99,9 @@ void admin_table_print(struct admin_table *table, FILE *out)
             column->width = base_max(column->width, headings[i].size);
     }
     if (table->row_count > 0)
-        line_print(table, &layout, headings, layout.count, out);
+        line_print(&layout, headings, layout.count, out);
     for (const char *row = rows; row < end; row += strlen(row) + 1)
-        line_print(table, &layout, cells, cells_of(row, layout.count, cells), out);
+        line_print(&layout, cells, cells_of(row, layout.count, cells), out);
     base_builder_fini(&table->lines);
 }
 

@@ -20,8 +20,6 @@
 
 struct admin_table {
     size_t row_count;
-    /* Set this if cells have messages, whose commands admin_print completes. Keys and paths must not go through that. */
-    bool has_messages;
     struct base_builder
         lines; /* The headings, then the rows. A zero ends each line but the last. */
 };

@@ -75,7 +75,7 @@ void admin_wait_say(struct admin_wait *wait, const char *format, ...)
     bool reminds = wait->reminder_ms != 0 && now_ms - wait->said_ms >= wait->reminder_ms;
     if (now_ms - wait->began_ms < wait->quiet_ms || (hash == wait->said_hash && !reminds))
         return;
-    admin_print(stderr, "%s\n", line);
+    fprintf(stderr, "%s\n", line);
     wait->said_ms = now_ms;
     wait->said_hash = hash;
 }

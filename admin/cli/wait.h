@@ -49,7 +49,7 @@ bool admin_wait_next(struct admin_wait *wait);
 /* Whether admin_wait_next would return false without a pause. */
 bool admin_wait_is_over(const struct admin_wait *wait);
 
-/* Prints a line to standard error as admin_print does, unless the last line was the same. */
+/* Prints a line to standard error, unless the last line was the same. */
 void admin_wait_say(struct admin_wait *wait, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

@@ -164,7 +164,7 @@ bool admin_access_read(const struct cluster_map *map, struct access_record *reco
 
 int admin_access_read_or_fail(const struct cluster_map *map, struct access_record *record)
 {
-    return admin_access_read(map, record) ? 0 : admin_fail(ADMIN_ACCESS_UNREAD);
+    return admin_access_read(map, record) ? 0 : admin_fail("%s", ADMIN_ACCESS_UNREAD);
 }
 
 bool admin_access_read_users(const struct cluster_map *map, struct access_record *record)
@@ -195,7 +195,8 @@ struct admin_outcome admin_access_send(const struct cluster_map *map, struct adm
     access_record_init(&record, base_allocator_system());
     do {
         if (!admin_access_read(map, &record)) {
-            outcome = (struct admin_outcome){.status = TORC_TIMEOUT, .text = ADMIN_ACCESS_UNREAD};
+            outcome = (struct admin_outcome){.status = TORC_TIMEOUT};
+            ADMIN_STORE(outcome.text, "%s", ADMIN_ACCESS_UNREAD);
             break;
         }
         edit.version = record.version;

@@ -5,6 +5,7 @@
 #ifndef TORC_ADMIN_CLIENT_ACCESS_H
 #define TORC_ADMIN_CLIENT_ACCESS_H
 
+#include "admin/cli/command.h"
 #include "lib/access/record.h"
 #include "admin/client/changes.h"
 #include "ring/cluster/map.h"
@@ -44,8 +45,10 @@ bool admin_access_await(const struct cluster_map *map, uint64_t version,
                         struct admin_access_survey *ret_survey);
 
 #define ADMIN_ACCESS_UNREAD                                                                        \
-    "no node that answers has the newest access keys and users; `torc-admin status` says which "   \
-    "nodes are missing"
+    admin_text("no node that answers has the newest access keys and users; %s says which nodes "   \
+               "are missing",                                                                      \
+               ADMIN_COMMAND("status"))                                                            \
+        .text
 
 /* Replaces `record` by the newest that a node has. If the map names none, the record stays as it is.
  * Returns false if no node that answers has the map's version, which ADMIN_ACCESS_UNREAD tells people. */

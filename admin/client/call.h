@@ -4,6 +4,7 @@
 #ifndef TORC_ADMIN_CLIENT_CALL_H
 #define TORC_ADMIN_CLIENT_CALL_H
 
+#include "admin/cli/command.h"
 #include "admin/client/reports.h"
 #include "lib/base/status.h"
 #include "lib/net/keys.h"
@@ -12,7 +13,8 @@
 
 enum { ADMIN_STATUS_TIMEOUT_MS = 1000 };
 
-#define ADMIN_NO_MORE_ANSWERS "the nodes do not answer any more; `torc-admin status` may say more"
+#define ADMIN_NO_MORE_ANSWERS                                                                      \
+    admin_text("the nodes do not answer any more; %s may say more", ADMIN_COMMAND("status")).text
 
 struct admin_caller;
 
@@ -95,6 +97,6 @@ void admin_ask_each(const struct wire_id *cluster, size_t count,
                     void (*ask)(struct admin_caller *caller, size_t index, void *context),
                     void *context);
 
-enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 512 };
+enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 2048 };
 
 #endif /* TORC_ADMIN_CLIENT_CALL_H */

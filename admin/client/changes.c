@@ -119,7 +119,8 @@ static struct admin_outcome leader_ask(struct admin_caller *caller, const struct
 
 struct admin_outcome admin_change_send(const struct cluster_map *map, struct admin_change change)
 {
-    struct admin_outcome outcome = {TORC_TIMEOUT, .text = ADMIN_NO_MORE_ANSWERS};
+    struct admin_outcome outcome = {.status = TORC_TIMEOUT};
+    ADMIN_STORE(outcome.text, "%s", ADMIN_NO_MORE_ANSWERS);
     if (map != NULL) {
         TORC_ASSERT(!admin_is_dry_run); /* Each change of the map comes through here. */
         struct admin_caller *caller = admin_caller_new(&map->cluster);

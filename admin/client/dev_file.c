@@ -261,8 +261,8 @@ int admin_dev_need(const char *dir, struct admin_dev *ret_dev)
     case ADMIN_DEV_FOUND:
         return 0;
     case ADMIN_DEV_ABSENT:
-        return admin_refuse("there is no cluster in %s; `torc-admin dev up --dir %s` makes one",
-                            ret_dev->dir, dir);
+        return admin_refuse("there is no cluster in %s; %s makes one", ret_dev->dir,
+                            ADMIN_COMMAND("dev up --dir %s", dir));
     case ADMIN_DEV_FOREIGN:
         break;
     }

@@ -13,9 +13,8 @@ int admin_level_check(const struct cluster_map *map)
 {
     if (accepts_old || !admin_level_is_old(map))
         return 0;
-    return admin_fail("the cluster has feature level %u, and this version needs level "
-                      "%d. " ADMIN_LEVEL_HELP,
-                      map->feature_level, TORC_LEVEL_SERVED, TORC_LEVEL_SERVED);
+    return admin_fail("the cluster has feature level %u, and this version needs level %d. %s",
+                      map->feature_level, TORC_LEVEL_SERVED, ADMIN_LEVEL_HELP);
 }
 
 void admin_level_accept_old(void)

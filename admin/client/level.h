@@ -7,16 +7,19 @@
 #ifndef TORC_ADMIN_CLIENT_LEVEL_H
 #define TORC_ADMIN_CLIENT_LEVEL_H
 
+#include "admin/cli/command.h"
 #include "lib/base/version.h"
 #include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/map.h"
 
-/* The advice for an old cluster. It is part of a format, and takes TORC_LEVEL_SERVED. */
+/* The advice for an old cluster. */
 #define ADMIN_LEVEL_HELP                                                                           \
-    "If all nodes run this version, `torc-admin upgrade` raises the level. Otherwise do not "      \
-    "restart them one by one: stop all routers, services and nodes, start the new programs, and "  \
-    "then run that command. To avoid this stop, first raise the level with torc 0.%d "             \
-    "(docs/run/upgrading.md#clusters-older-than-023)"
+    admin_text("If all nodes run this version, %s raises the level. Otherwise do not restart "     \
+               "them one by one: stop all routers, services and nodes, start the new programs, "   \
+               "and then run that command. To avoid this stop, first raise the level with torc "   \
+               "0.%d (docs/run/upgrading.md#clusters-older-than-023)",                             \
+               ADMIN_COMMAND("upgrade"), TORC_LEVEL_SERVED)                                        \
+        .text
 
 /* Whether the map is below TORC_LEVEL_SERVED. NULL is not. */
 bool admin_level_is_old(const struct cluster_map *map);

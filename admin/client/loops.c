@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "admin/cli/command.h"
 #include "lib/base/assert.h"
 #include "lib/base/minmax.h"
 
@@ -72,29 +73,32 @@ struct admin_text admin_loop_node_remedy(const struct admin_status *status,
     if (report->pacing->at_cpu_quota)
         return admin_text("%s", QUOTA_REMEDY);
     if (map != NULL && leads_too_many(status, report))
-        return admin_text(
-            "it leads more shards than its followers, so run `torc-admin leader balance`");
+        return admin_text("it leads more shards than its followers, so run %s",
+                          ADMIN_COMMAND("leader balance"));
     if (map == NULL || map->node_count >= CLUSTER_MAP_NODES_MAX ||
         report->port_count >= ADMIN_SETUP_NODES_MAX)
-        return admin_text(
-            "look for hot keys with `torc-admin hot`, and run `torc-admin rebalance --by load`");
+        return admin_text("look for hot keys with %s, and run %s", ADMIN_COMMAND("hot"),
+                          ADMIN_COMMAND("rebalance --by load"));
     /* With fewer shards, some nodes lead none, and further nodes would lead none either. */
     if (map->group_count <= map->node_count)
-        return admin_text("the cluster has fewer shards than nodes, so run `torc-admin shard add "
-                          "--count %u` and `torc-admin rebalance`",
-                          map->node_count + 1 - map->group_count);
+        return admin_text(
+            "the cluster has fewer shards than nodes, so run %s and %s",
+            ADMIN_COMMAND("shard add --count %u", map->node_count + 1 - map->group_count),
+            ADMIN_COMMAND("rebalance"));
     size_t present = report->port_count, members = members_on(map, report->host);
     if (present == 0) /* torc-setup always writes host_ports. */
-        return admin_text("unless `torc-admin hot` shows a hot key, start another node on its "
-                          "machine, and run `torc-admin grow ADDRESS`");
+        return admin_text(
+            "unless %s shows a hot key, start another node on its machine, and run %s",
+            ADMIN_COMMAND("hot"), ADMIN_COMMAND("grow ADDRESS"));
     size_t most =
         base_min(ADMIN_SETUP_NODES_MAX, present + CLUSTER_MAP_NODES_MAX - map->node_count);
     if (members > 0 && members < present)
-        return admin_text("its machine has nodes that have not joined, so run `torc-admin grow %s`",
-                          node->address);
-    return admin_text("unless `torc-admin hot` shows a hot key, run `torc-setup --nodes %zu "
-                      "<INVITE` on its machine, and then `torc-admin grow %s`",
-                      wanted_count(present, report->pacing->idle_cpus, most), node->address);
+        return admin_text("its machine has nodes that have not joined, so run %s",
+                          ADMIN_COMMAND("grow %s", node->address));
+    return admin_text("unless %s shows a hot key, run `torc-setup --nodes %zu <INVITE` on its "
+                      "machine, and then %s",
+                      ADMIN_COMMAND("hot"), wanted_count(present, report->pacing->idle_cpus, most),
+                      ADMIN_COMMAND("grow %s", node->address));
 }
 
 /* ---- Routers ---- */

@@ -118,13 +118,12 @@ static int mark(const struct cluster_map *map, struct name typed, enum kind last
         found = kind;
     }
     if (found == KIND_COUNT && last == ZONE)
-        return admin_refuse(
-            "the cluster has no node, host or zone '%.*s'; `torc-admin node list` shows them",
-            typed.size, typed.text);
+        return admin_refuse("the cluster has no node, host or zone '%.*s'; %s shows them",
+                            typed.size, typed.text, ADMIN_COMMAND("node list"));
     if (found == KIND_COUNT)
-        return admin_refuse("the cluster has no node '%.*s'; `torc-admin node list` shows their "
-                            "numbers, addresses and hosts",
-                            typed.size, typed.text);
+        return admin_refuse(
+            "the cluster has no node '%.*s'; %s shows their numbers, addresses and hosts",
+            typed.size, typed.text, ADMIN_COMMAND("node list"));
     for (uint32_t at = 0; at < map->node_count; at++)
         marks[at] |= named[found][at];
     return 0;

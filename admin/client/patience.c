@@ -29,7 +29,8 @@ bool admin_patience_lasts(struct admin_patience *patience, uint64_t now_ms)
     base_free(base_allocator_system(), status, sizeof(*status));
     if (!is_explained)
         return false;
-    admin_print(stderr, "waiting: the nodes pace writes; `torc-admin status` names their limit\n");
+    fprintf(stderr, "waiting: the nodes pace writes; %s names their limit\n",
+            ADMIN_COMMAND("status"));
     patience->since_ms = now_ms;
     return true;
 }

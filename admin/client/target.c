@@ -106,7 +106,8 @@ static int target_find(const struct admin_target_options *options, struct admin_
     struct admin_dev dev;
     if (options->dir == NULL && getenv("TORC_DEV") == NULL && access(".torc", F_OK) != 0)
         return admin_refuse("no cluster is named: give --profile DIR or --nodes ADDRESSES. There "
-                            "is no cluster in .torc either, which `torc-admin dev up` makes");
+                            "is no cluster in .torc either, which %s makes",
+                            ADMIN_COMMAND("dev up"));
     code = admin_dev_need(options->dir == NULL ? ".torc" : options->dir, &dev);
     if (code == 0 && options->dir == NULL)
         code = admin_keys_load(dev.dir);
@@ -286,8 +287,9 @@ int admin_target_map(struct admin_target *target, struct cluster_map **ret_map)
     if (newest == NULL)
         return admin_fail("none of the %zu nodes asked (%s%s) answers; %s", target->count,
                           target->addresses[0], target->count > 1 ? ", ..." : "",
-                          target->dev ? "`torc-admin dev ps` shows what runs here"
-                                      : ADMIN_SILENT_HELP);
+                          target->dev
+                              ? admin_text("%s shows what runs here", ADMIN_COMMAND("dev ps")).text
+                              : ADMIN_SILENT_HELP);
     if ((admin_map_is_whole(newest) ? admin_level_check(newest)
                                     : admin_fail(ADMIN_MAP_UNREADABLE)) != 0) {
         admin_map_free(newest);

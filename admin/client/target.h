@@ -5,12 +5,11 @@
 #ifndef TORC_ADMIN_CLIENT_TARGET_H
 #define TORC_ADMIN_CLIENT_TARGET_H
 
+#include "admin/cli/command.h"
 #include "admin/cli/options.h"
-#include "admin/cli/text.h"
 #include "admin/client/call.h"
 #include "admin/client/keys.h"
 #include "admin/client/map.h"
-#include "lib/base/advice.h"
 #include "ring/cluster/map.h"
 
 enum { ADMIN_TARGET_NODES_MAX = 256, ADMIN_TARGET_ADDRESS_SIZE = 256 };
@@ -58,13 +57,16 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
     "lines of its log say why"
 /* Advice for a node that lost its data. */
 #define ADMIN_LOST_HELP                                                                            \
-    "A shard continues serving while it has a majority of its replicas. To rebuild "               \
-    "them, " BASE_ADVICE_LOST
+    admin_text("A shard continues serving while it has a majority of its replicas. To rebuild "    \
+               "them, start a newly formatted node, and run %s (see docs/run/repair.md)",          \
+               ADMIN_COMMAND("replace NODE --with MACHINE"))                                       \
+        .text
 /* Advice for a node that answers but has no map. */
 #define ADMIN_MAPLESS_HELP                                                                         \
-    "`torc-admin init` makes a new, empty cluster. If the node belonged to a cluster, its data "   \
-    "is "                                                                                          \
-    "lost: do not run `init` for it. " ADMIN_LOST_HELP
+    admin_text("%s makes a new, empty cluster. If the node belonged to a cluster, its data is "    \
+               "lost: do not run `init` for it. %s",                                               \
+               ADMIN_COMMAND("init"), ADMIN_LOST_HELP)                                             \
+        .text
 
 /*
  * Gets the newest map of any of the nodes. Free it with admin_map_free. Returns 0,

@@ -88,7 +88,7 @@ static int look(struct admin_view *view, const struct admin_target_options *wher
         admin_status_free(&view->status);
         admin_status_discover(&view->target, &view->status);
     }
-    return view->status.map != NULL ? 0 : admin_fail(ADMIN_NO_MORE_ANSWERS);
+    return view->status.map != NULL ? 0 : admin_fail("%s", ADMIN_NO_MORE_ANSWERS);
 }
 
 static int view_open(struct admin_view *view, const struct admin_target_options *where,
@@ -293,7 +293,7 @@ const struct cluster_map_group *admin_view_named_group(const struct admin_view *
     const struct cluster_map_group *group =
         read_id(text, &id) ? cluster_map_find_group(&view->map, id) : NULL;
     if (group == NULL)
-        admin_refuse("the cluster has no shard '%s'; `torc-admin replica list` shows their numbers",
-                     text);
+        admin_refuse("the cluster has no shard '%s'; %s shows their numbers", text,
+                     ADMIN_COMMAND("replica list"));
     return group;
 }

@@ -4,12 +4,15 @@
 #ifndef TORC_ADMIN_CLIENT_VIEW_H
 #define TORC_ADMIN_CLIENT_VIEW_H
 
+#include "admin/cli/command.h"
 #include "admin/client/status.h"
 #include "ring/plan/nodes/repair.h"
 
 /* The end of a sentence about a node for which admin_view_is_in_trouble holds. */
 #define ADMIN_VIEW_TROUBLE                                                                         \
-    "runs but is damaged or refused; `torc-admin status` says what it has found, and what helps"
+    admin_text("runs but is damaged or refused; %s says what it has found, and what helps",        \
+               ADMIN_COMMAND("status"))                                                            \
+        .text
 
 struct admin_view { /* It is large, and points into itself: keep it in static memory. */
     struct admin_target target;

@@ -159,10 +159,9 @@ int admin_dev_restart_main(int argc, char **argv)
         return code;
     if (admin_supervisor_ask(&dev, request.text, ASK_RESTART_MS, &reason) != 0) {
         if (reason.text[0] == '\0')
-            return admin_fail(
-                "no supervisor runs in %s, so nothing can be restarted; `torc-admin dev up` "
-                "starts everything (after `torc-admin dev down`, if processes still run)",
-                dev.dir);
+            return admin_fail("no supervisor runs in %s, so nothing can be restarted; %s starts "
+                              "everything (after %s, if processes still run)",
+                              dev.dir, ADMIN_COMMAND("dev up"), ADMIN_COMMAND("dev down"));
         return admin_fail("restart %s: %s", argv[1], reason.text);
     }
     if (admin_dev_wait_process(&dev, index, admin_now_ms() + RESTART_READY_MS) != 0)
@@ -213,9 +212,9 @@ int admin_dev_down_main(int argc, char **argv)
     while (lock_fd == -1 && admin_wait_next(&wait))
         lock_fd = admin_supervisor_lock(&dev);
     if (lock_fd < 0)
-        return admin_fail("the supervisor of %s does not exit: %s; wait a little, and run "
-                          "`torc-admin dev down` again",
-                          dev.dir, reason.text[0] == '\0' ? "it does not answer" : reason.text);
+        return admin_fail("the supervisor of %s does not exit: %s; wait a little, and run %s again",
+                          dev.dir, reason.text[0] == '\0' ? "it does not answer" : reason.text,
+                          ADMIN_COMMAND("dev down"));
     bool orphans = orphans_end(&dev);
     close(lock_fd);
     if (asked)

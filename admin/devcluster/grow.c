@@ -94,11 +94,10 @@ static int reload_supervisor(const struct admin_dev *dev)
     if (admin_supervisor_ask(dev, "reload", ASK_MS, &reason) == 0)
         return 0;
     if (reason.text[0] == '\0')
-        return admin_fail("no supervisor runs in %s; `torc-admin dev up` starts the cluster",
-                          dev->dir);
-    return admin_fail("the supervisor cannot add nodes: %s. Run `torc-admin dev down` and "
-                      "`torc-admin dev up` first",
-                      reason.text);
+        return admin_fail("no supervisor runs in %s; %s starts the cluster", dev->dir,
+                          ADMIN_COMMAND("dev up"));
+    return admin_fail("the supervisor cannot add nodes: %s. Run %s and %s first", reason.text,
+                      ADMIN_COMMAND("dev down"), ADMIN_COMMAND("dev up"));
 }
 
 static int format_new(struct growth *job)

@@ -329,8 +329,8 @@ static int recorder_wait(const struct admin_dev *dev, size_t index, uint64_t dea
         if (has_point)
             return 0;
         if (!admin_wait_next(&wait)) {
-            admin_print(stdout, "the recorder has no new point yet; `torc-admin dev status` shows "
-                                "its progress\n");
+            printf("the recorder has no new point yet; %s shows its progress\n",
+                   ADMIN_COMMAND("dev status"));
             return 0;
         }
     }

@@ -61,9 +61,9 @@ static int check_view(struct replacement *job, struct admin_view *view)
     }
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         if (!cluster_repair_has_majority(&view->map, view->liveness, &view->map.groups[g]))
-            return admin_fail("without %s, shard %u has no majority; first start the nodes that "
-                              "`torc-admin dev ps` shows as down",
-                              job->name, view->map.groups[g].id);
+            return admin_fail(
+                "without %s, shard %u has no majority; first start the nodes that %s shows as down",
+                job->name, view->map.groups[g].id, ADMIN_COMMAND("dev ps"));
     }
     return 0;
 }
@@ -121,8 +121,8 @@ static int start_new_node(struct replacement *job, const char *dir)
                format_anew(job, &binaries) != 0 || tell_supervisor(job, "restart") != 0 ||
                admin_dev_wait_process(&job->dev, job->index, admin_now_ms() + READY_MS) != 0;
     if (admin_run_alive(&job->dev, &run, job->index))
-        return admin_fail("%s runs without a supervisor; `torc-admin dev down` stops it",
-                          job->name);
+        return admin_fail("%s runs without a supervisor; %s stops it", job->name,
+                          ADMIN_COMMAND("dev down"));
     /* `dev up` refuses a cluster with a lost directory, so the new one comes first. */
     const char *up[] = {"up", "--dir", dir, "--detach", "--no-load", "--keep-level", NULL};
     return format_anew(job, &binaries) != 0 || run_command(admin_dev_up_main, up) != 0 ||

@@ -144,7 +144,8 @@ int admin_secure_admit_router(const struct admin_dev *dev)
         return code;
     access_record_init(&record, base_allocator_system());
     if (!admin_access_read(map, &record))
-        code = admin_fail("the keys and users of the cluster cannot be read: " ADMIN_ACCESS_UNREAD);
+        code =
+            admin_fail("the keys and users of the cluster cannot be read: %s", ADMIN_ACCESS_UNREAD);
     admin_admission_init(&plan, &record);
     if (code == 0)
         code = admit(&plan, dev, map);

@@ -235,12 +235,12 @@ bool admin_dev_has_data(const struct admin_dev *dev, size_t index)
 int admin_dev_lost_data_fail(const struct admin_dev *dev, uint32_t index)
 {
     struct admin_text dir = admin_dev_path(dev, index, "");
-    return admin_fail("%s must hold the data of node %u (storage id %s), but %s; put it back, "
-                      "or let the other nodes fill a new one with `torc-admin dev replace "
-                      "s%u`, or remove %s to lose this cluster and begin a new one",
-                      dir.text, admin_dev_node_id(dev, index), dev->storage[index],
-                      access(dir.text, F_OK) == 0 ? "it holds no superblock" : "it is missing",
-                      index + 1, dev->dir);
+    return admin_fail(
+        "%s must hold the data of node %u (storage id %s), but %s; put it back, or let the other "
+        "nodes fill a new one with %s, or remove %s to lose this cluster and begin a new one",
+        dir.text, admin_dev_node_id(dev, index), dev->storage[index],
+        access(dir.text, F_OK) == 0 ? "it holds no superblock" : "it is missing",
+        ADMIN_COMMAND("dev replace s%u", index + 1), dev->dir);
 }
 
 int admin_dev_check_dirs(const struct admin_dev *dev)

@@ -113,7 +113,7 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
     strftime(stamp, sizeof(stamp), "%H:%M:%S",
              localtime_r(&(time_t){(time_t)(admin_unix_ms() / 1000)}, &local));
     ADMIN_FORMAT(text, format);
-    admin_print(stderr, "%s %s\n", stamp, text);
+    fprintf(stderr, "%s %s\n", stamp, text);
 }
 
 static struct admin_process recorder_start(const struct admin_supervisor_plan *plan,
@@ -182,7 +182,7 @@ static void process_ended(struct supervisor *supervisor, size_t index, int wait_
         supervisor->respawn_at_ms[index] = admin_now_ms() + RESPAWN_PAUSE_MS;
         say("%s is started again in %d s", name.text, RESPAWN_PAUSE_MS / 1000);
     } else {
-        say("%s stays down; `torc-admin dev restart %s` starts it", name.text, name.text);
+        say("%s stays down; %s starts it", name.text, ADMIN_COMMAND("dev restart %s", name.text));
     }
 }
 
@@ -211,7 +211,8 @@ static size_t stop(struct supervisor *supervisor, const char *name, struct admin
 {
     size_t index = admin_dev_find(supervisor->dev, name);
     if (index == SIZE_MAX) {
-        *answer = admin_text("there is no process %.40s; `torc-admin dev ps` lists them", name);
+        *answer =
+            admin_text("there is no process %.40s; %s lists them", name, ADMIN_COMMAND("dev ps"));
         return index;
     }
     admin_supervisor_stop(supervisor->dev, &supervisor->run, index, stderr);

@@ -137,9 +137,10 @@ static int orphans_refuse(const struct admin_dev *dev)
     admin_run_load(dev, &run);
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
         if (admin_run_alive(dev, &run, i))
-            return admin_fail("%s (pid %d) of %s still runs although its supervisor has exited; "
-                              "`torc-admin dev down` stops it",
-                              admin_dev_name(dev, i).text, (int)run.processes[i].pid, dev->dir);
+            return admin_fail(
+                "%s (pid %d) of %s still runs although its supervisor has exited; %s stops it",
+                admin_dev_name(dev, i).text, (int)run.processes[i].pid, dev->dir,
+                ADMIN_COMMAND("dev down"));
     }
     return 0;
 }
@@ -155,9 +156,9 @@ static int dir_take(struct up *up)
         return -code;
     int lock_fd = admin_supervisor_lock(&up->dev);
     if (lock_fd == -1)
-        admin_fail("a cluster runs in %s already; `torc-admin dev status` shows it, `torc-admin "
-                   "dev down` stops it, another needs another --dir and --port",
-                   up->dev.dir);
+        admin_fail("a cluster runs in %s already; %s shows it, %s stops it, another needs another "
+                   "--dir and --port",
+                   up->dev.dir, ADMIN_COMMAND("dev status"), ADMIN_COMMAND("dev down"));
     if (lock_fd < 0)
         return -1;
     code = dev_choose(up); /* Again, since another process may have made the cluster meanwhile. */
@@ -487,8 +488,8 @@ static int all_end(const struct up *up)
     struct admin_text reason;
     fprintf(stderr, "torc-admin: ending all processes\n");
     if (admin_supervisor_ask(&up->dev, "down", STOP_ASK_MS, &reason) != 0)
-        return admin_fail("the supervisor could not stop them: %s; `torc-admin dev down` does",
-                          reason.text);
+        return admin_fail("the supervisor could not stop them: %s; %s does", reason.text,
+                          ADMIN_COMMAND("dev down"));
     waitpid(up->supervisor, NULL, 0);
     return 0;
 }
@@ -512,8 +513,9 @@ static int foreground_wait(const struct up *up)
             sigprocmask(SIG_SETMASK, &before, NULL);
             if (run.supervisor.pid == 0)
                 return 0; /* `dev down` has ended it. */
-            return admin_fail("the supervisor died; the cluster's processes still run, `torc-admin "
-                              "dev down` stops them");
+            return admin_fail(
+                "the supervisor died; the cluster's processes still run, %s stops them",
+                ADMIN_COMMAND("dev down"));
         }
         sigsuspend(&before);
     }
@@ -576,9 +578,8 @@ static int start_option_refuse(const struct up *up)
                                                  : NULL;
     if (option == NULL)
         return 0;
-    return admin_fail("a cluster runs in %s already, and %s needs a new start; run `torc-admin dev "
-                      "down` first",
-                      up->dev.dir, option);
+    return admin_fail("a cluster runs in %s already, and %s needs a new start; run %s first",
+                      up->dev.dir, option, ADMIN_COMMAND("dev down"));
 }
 
 /* Starts the processes that are down, and the recorder of --history. A failure leaves the other processes running. */

@@ -36,10 +36,11 @@ static void settings_print(const struct cluster_map *map, const struct cluster_b
     fprintf(out, window.text[0] == '\0' ? "window     always\n" : "window     %s UTC\n",
             window.text);
     if (map->moves.bytes_max != MOVE_PACE_AUTO)
-        admin_print(out,
-                    "The throttle of `rebalance` wins over this one: %s.\n"
-                    "`torc-admin rebalance --watch --throttle auto` removes that throttle.\n",
-                    admin_rate_text(map->moves.bytes_max).text);
+        fprintf(out,
+                "The throttle of `rebalance` wins over this one: %s.\n"
+                "%s removes that throttle.\n",
+                admin_rate_text(map->moves.bytes_max).text,
+                ADMIN_COMMAND("rebalance --watch --throttle auto"));
 }
 
 /* Returns the position of the first decision that is listed. */
@@ -54,8 +55,8 @@ static void show(const struct admin_view *view, uint64_t limit)
     settings_print(&view->map, balancing, stdout);
     putchar('\n');
     if (balancing->automatic.mode == CLUSTER_AUTO_OFF)
-        admin_print(stdout, "automatic balancing is off; with `torc-admin balance recommend` it "
-                            "says what it would move\n");
+        printf("automatic balancing is off; with %s it says what it would move\n",
+               ADMIN_COMMAND("balance recommend"));
     else
         admin_balancer_print(&view->status, stdout);
     uint32_t first = first_listed(balancing, limit);
@@ -95,15 +96,15 @@ static void leftovers_print(const struct admin_view *view, FILE *out)
     for (uint32_t g = 0; g < map->group_count; g++)
         replicas += cluster_repair_is_under_way(map, &map->groups[g]);
     if (balancer_moves_are_automatic(map))
-        admin_print(out,
-                    "The moves of %s are ordered already. They continue, within the throttle "
-                    "and the window.\n`torc-admin rebalance --cancel` leaves the vnodes where they "
-                    "are.\n",
-                    admin_counted(admin_map_moves_left(map), "vnode").text);
+        fprintf(out,
+                "The moves of %s are ordered already. They continue, within the throttle and the "
+                "window.\n"
+                "%s leaves the vnodes where they are.\n",
+                admin_counted(admin_map_moves_left(map), "vnode").text,
+                ADMIN_COMMAND("rebalance --cancel"));
     else if (is_last && replicas > 0)
-        admin_print(out,
-                    "Replicas that are on their way still arrive; `torc-admin replica list` shows "
-                    "them.\n");
+        fprintf(out, "Replicas that are on their way still arrive; %s shows them.\n",
+                ADMIN_COMMAND("replica list"));
     else
         fputs("No automatic move is under way.\n", out);
 }
@@ -113,7 +114,7 @@ static void leftovers_print(const struct admin_view *view, FILE *out)
 static int refresh(struct admin_view *view, const char *remark)
 {
     admin_view_refresh(view);
-    return view->status.map != NULL ? 0 : admin_fail("%s" ADMIN_NO_MORE_ANSWERS, remark);
+    return view->status.map != NULL ? 0 : admin_fail("%s%s", remark, ADMIN_NO_MORE_ANSWERS);
 }
 
 /* The measure comes first, so that the balancer never runs with the old one. */
@@ -143,7 +144,7 @@ static int change(struct admin_view *view, const struct options *options, FILE *
     admin_balance_wish_apply(wish, &wanted);
     settings_print(&view->map, &wanted, out);
     if (wish->by != NULL)
-        admin_print(out, "From now on `torc-admin rebalance` goes by %s too.\n", wish->by);
+        fprintf(out, "From now on %s goes by %s too.\n", ADMIN_COMMAND("rebalance"), wish->by);
     bool is_on = wanted.automatic.mode == CLUSTER_AUTO_ON;
     if (is_on && (before != CLUSTER_AUTO_ON || wish->by != NULL))
         admin_harm_of_moves();
@@ -158,8 +159,8 @@ static int change(struct admin_view *view, const struct options *options, FILE *
     if (wanted.automatic.mode == CLUSTER_AUTO_OFF)
         fputs("Automatic balancing is off.\n", out);
     else
-        admin_print(out, "Automatic balancing %s; `torc-admin balance` shows its state.\n",
-                    is_on ? "is on" : "only recommends");
+        fprintf(out, "Automatic balancing %s; %s shows its state.\n",
+                is_on ? "is on" : "only recommends", ADMIN_COMMAND("balance"));
     if (!is_on && wish->sets_mode && before != CLUSTER_AUTO_OFF)
         leftovers_print(view, out);
     return 0;

@@ -45,9 +45,9 @@ int admin_balance_wish_read(struct admin_balance_wish *wish)
     wish->sets_mode = wish->action != NULL && !shows;
     if (wish->sets_mode && !admin_name_find(wish->action, cluster_auto_mode_name, 0 /* first */,
                                             CLUSTER_AUTO_ON, &mode))
-        return admin_refuse("there is no action '%s'; it must be show, on, recommend or off. "
-                            "`torc-admin rebalance` balances the cluster once",
-                            wish->action);
+        return admin_refuse("there is no action '%s'; it must be show, on, recommend or off. %s "
+                            "balances the cluster once",
+                            wish->action, ADMIN_COMMAND("rebalance"));
     if (shows && admin_balance_wish_changes(wish))
         return admin_refuse("'show' changes nothing; leave it out to change a setting");
     if (wish->by != NULL &&

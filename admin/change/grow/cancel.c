@@ -16,18 +16,19 @@ static bool is_own(const struct admin_resize *run, const struct cluster_order *o
     return strcmp(cluster_order_name(order), run->way->name) == 0;
 }
 
-static const char *way_back(const struct cluster_order *order)
+static struct admin_text way_back(const struct cluster_order *order)
 {
     switch (cluster_order_direction(order)) {
     case CLUSTER_ORDER_GROW:
-        return "`torc-admin shrink MACHINE` takes a machine out again";
+        return admin_text("%s takes a machine out again", ADMIN_COMMAND("shrink MACHINE"));
     case CLUSTER_ORDER_ADD_SHARDS:
-        return "`torc-admin shard remove ID` removes a shard again";
+        return admin_text("%s removes a shard again", ADMIN_COMMAND("shard remove ID"));
     case CLUSTER_ORDER_REMOVE_SHARD:
-        return "`torc-admin shard add` adds another shard";
+        return admin_text("%s adds another shard", ADMIN_COMMAND("shard add"));
     default:
-        return "To get a machine back, stop its nodes, delete their data directories, set the "
-               "machine up again, and run `torc-admin grow MACHINE`";
+        return admin_text("To get a machine back, stop its nodes, delete their data directories, "
+                          "set the machine up again, and run %s",
+                          ADMIN_COMMAND("grow MACHINE"));
     }
 }
 
@@ -36,7 +37,7 @@ static int report_no_order(struct admin_resize *run)
     const struct cluster_order *last = &run->order;
     if (last->state == CLUSTER_ORDER_DONE && is_own(run, last))
         return admin_fail("the last %s is done, so it is too late for a cancel. %s", run->way->name,
-                          way_back(last));
+                          way_back(last).text);
     fputs("No order is under way, so there is nothing to cancel.\n", admin_out());
     run->is_done = true;
     return 0;
@@ -59,10 +60,11 @@ static int check_meaning(const struct admin_resize *run, const char *title)
             is_meant |= named[at] &&
                         cluster_order_role(&map->order, map->nodes[at].id) != CLUSTER_ROLE_NONE;
     }
-    return is_meant ? 0
-                    : admin_fail("the order that is under way is \"%s\", so nothing was changed; "
-                                 "`torc-admin %s --cancel` takes that order back",
-                                 title, cluster_order_name(&run->order));
+    return is_meant
+               ? 0
+               : admin_fail("the order that is under way is \"%s\", so nothing was changed; %s "
+                            "takes that order back",
+                            title, ADMIN_COMMAND("%s --cancel", cluster_order_name(&run->order)));
 }
 
 static int describe_cancel(struct admin_resize *run, const char *title)
@@ -88,7 +90,7 @@ static int describe_cancel(struct admin_resize *run, const char *title)
     if (order_plan_make(admin_resize_facts(run), &run->plan) == TORC_OK)
         admin_resize_show(run);
     else
-        admin_print(out, "WARNING: the cancel may have to wait: %s.\n", run->plan.refusal);
+        fprintf(out, "WARNING: the cancel may have to wait: %s.\n", run->plan.refusal);
     return 0;
 }
 

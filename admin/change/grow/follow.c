@@ -115,9 +115,9 @@ static int make_changes(struct admin_resize *run, struct order_changes *changes)
         if (added == NULL)
             return admin_fail("%s", outcome.text);
         if (added->added_by != run->order.wish.command)
-            return admin_fail("another command has added shard %u meanwhile; `torc-admin shard "
-                              "list` shows what is there",
-                              added->id);
+            return admin_fail(
+                "another command has added shard %u meanwhile; %s shows what is there", added->id,
+                ADMIN_COMMAND("shard list"));
     }
     run->order = after;
     return 0;
@@ -165,8 +165,9 @@ static void look_at_vnodes(const struct admin_status *status, struct follower *f
     /* The leader suggests resuming the moves, which would delete old copies that may still be needed. */
     if (follower->progress.wait == ORDER_WAIT_PAUSED && moves.differing > 0)
         ADMIN_STORE(follower->progress.text,
-                    "moves are paused: what arrived of a vnode is not what left; `torc-admin move "
-                    "compare` shows the keys, and `torc-admin status` says what to do");
+                    "moves are paused: what arrived of a vnode is not what left; %s shows the "
+                    "keys, and %s says what to do",
+                    ADMIN_COMMAND("move compare"), ADMIN_COMMAND("status"));
     admin_moves_free(&moves);
 }
 
@@ -207,7 +208,7 @@ static void explain_stall(const struct admin_status *status, FILE *out)
     admin_moves_free(&moves);
     fprintf(out, "nothing has moved for %d s:\n", STALL_MS / 1000);
     for (size_t i = 0; i < reasons.count; i++)
-        admin_print(out, "  %s\n", reasons.items[i]);
+        fprintf(out, "  %s\n", reasons.items[i]);
 }
 
 static void show(const struct admin_resize *run, struct follower *follower, uint64_t now_ms)
@@ -228,7 +229,7 @@ static void show(const struct admin_resize *run, struct follower *follower, uint
     if (strcmp(progress->step, follower->said_step) != 0 ||
         (!redraws && now_ms - follower->line_ms >= LINE_INTERVAL_MS &&
          strcmp(line.text, follower->said) != 0)) {
-        admin_print(out, "%s\n", line.text);
+        fprintf(out, "%s\n", line.text);
         ADMIN_STORE(follower->said, "%s", line.text);
         ADMIN_STORE(follower->said_step, "%s", progress->step);
         follower->line_ms = now_ms;
@@ -260,19 +261,20 @@ static int leave_running(const struct admin_resize *run,
 }
 
 #define STOPPED_ADVICE                                                                             \
-    "`torc-admin node list` shows drained nodes, and `torc-admin rebalance --dry-run` uneven "     \
-    "shards"
+    admin_text("%s shows drained nodes, and %s uneven shards", ADMIN_COMMAND("node list"),         \
+               ADMIN_COMMAND("rebalance --dry-run"))                                               \
+        .text
 
 static int report_end(struct admin_resize *run, uint64_t elapsed_ms)
 {
     const struct cluster_order *order = &run->order;
     FILE *out = admin_out();
     if (order->state == CLUSTER_ORDER_STOPPED && !run->force)
-        return admin_fail(
-            "an operator, a repair or a recovery has ended the order halfway. " STOPPED_ADVICE);
+        return admin_fail("an operator, a repair or a recovery has ended the order halfway. %s",
+                          STOPPED_ADVICE);
     run->is_done = true;
     if (run->force) {
-        admin_print(out, "The order has ended. " STOPPED_ADVICE ".\n");
+        fprintf(out, "The order has ended. %s.\n", STOPPED_ADVICE);
         return 0;
     }
     fprintf(out, "%s in %s.%s\n", order->state == CLUSTER_ORDER_DONE ? "Done" : "Taken back",
@@ -366,13 +368,14 @@ static int watch(struct admin_resize *run, bool until_step)
     if (code != 0)
         return code;
     if (is_reversed(&run->order) && !was_reversed)
-        return admin_fail("somebody has cancelled the order, and the cluster takes it back; "
-                          "`torc-admin status` shows how far that is");
+        return admin_fail("somebody has cancelled the order, and the cluster takes it back; %s "
+                          "shows how far that is",
+                          ADMIN_COMMAND("status"));
     if (has_its_part)
-        admin_print(out,
-                    "The new node is in the cluster. It gets the rest of its share when node "
-                    "%u is back or replaced.\n",
-                    follower.progress.subject);
+        fprintf(out,
+                "The new node is in the cluster. It gets the rest of its share when node "
+                "%u is back or replaced.\n",
+                follower.progress.subject);
     return waits && !has_its_part ? leave_running(run, &follower.progress) : 0;
 }
 
@@ -387,8 +390,8 @@ int admin_resize_follow(struct admin_resize *run)
     if (cluster_order_is_under_way(&run->order)) {
         if (!run->is_local || (run->order.kind == CLUSTER_ORDER_REBALANCE &&
                                admin_map_moves_left(&run->command.view.map) > 0))
-            admin_print(admin_out(), "The cluster does the work, also without this command: %s.\n",
-                        admin_status_order_hint(&run->order).text);
+            fprintf(admin_out(), "The cluster does the work, also without this command: %s.\n",
+                    admin_status_order_hint(&run->order).text);
         admin_resize_forget_routers(run);
         if (run->command.detach)
             return 0;

@@ -76,21 +76,20 @@ static uint32_t silent_node(const struct admin_resize *run)
 static int refuse_silent(const struct admin_view *view, uint32_t node)
 {
     if (admin_view_is_in_trouble(view, node))
-        return admin_fail("node %u " ADMIN_VIEW_TROUBLE, node);
+        return admin_fail("node %u %s", node, ADMIN_VIEW_TROUBLE);
     const struct admin_dead_name dead = admin_names_dead(&view->status, node);
     return admin_fail("node %u does not answer, and the plan needs all nodes. Start it; if it is "
-                      "gone for good, run `torc-admin shrink %s --dead` or `torc-admin replace %s "
-                      "--with MACHINE`. Then run this command again",
-                      node, dead.text, dead.text);
+                      "gone for good, run %s or %s. Then run this command again",
+                      node, ADMIN_COMMAND("shrink %s --dead", dead.text),
+                      ADMIN_COMMAND("replace %s --with MACHINE", dead.text));
 }
 
 static int refuse_plan(const struct admin_resize *run)
 {
     if (!run->dead)
         return admin_fail("%s", run->plan.refusal);
-    return admin_fail(
-        "%s. `torc-admin replace %s --with MACHINE` puts a new machine in the place of a dead one",
-        run->plan.refusal, run->command.arguments[0]);
+    return admin_fail("%s. %s puts a new machine in the place of a dead one", run->plan.refusal,
+                      ADMIN_COMMAND("replace %s --with MACHINE", run->command.arguments[0]));
 }
 
 /* One dead machine must not keep the operator from replacing another, or from adding a node that repairs need. */
@@ -185,8 +184,9 @@ static int propose(struct admin_resize *run)
     if (cluster_map_is_loading(map) && run->asked.kind != CLUSTER_ORDER_REPLACE && !has_dead(run))
         return admin_fail("%s", cluster_loading_text(map));
     if (map->moves.paused && run->vnodes.moves > 0 && !has_dead(run))
-        return admin_fail("moves of vnodes are paused, so nothing was changed; `torc-admin "
-                          "rebalance --resume` lets them continue");
+        return admin_fail(
+            "moves of vnodes are paused, so nothing was changed; %s lets them continue",
+            ADMIN_COMMAND("rebalance --resume"));
     if (silent_node(run) != 0)
         fprintf(out, "WARNING: node %u does not answer%s, and the order will wait for that node.\n",
                 silent_node(run), has_dead(run) ? " either" : "");

@@ -125,12 +125,12 @@ bool admin_resize_has_outlived_dead(const struct admin_resize *run)
 
 static int refuse_name(const struct cluster_map *map, const char *name)
 {
-    return admin_refuse("the cluster has no node '%s'; `torc-admin node list` shows their numbers, "
-                        "addresses and hosts%s",
-                        name,
-                        map->former_node_count == 0
-                            ? ""
-                            : ". If that machine has left already, nothing is left to do for it");
+    return admin_refuse(
+        "the cluster has no node '%s'; %s shows their numbers, addresses and hosts%s", name,
+        ADMIN_COMMAND("node list"),
+        map->former_node_count == 0
+            ? ""
+            : ". If that machine has left already, nothing is left to do for it");
 }
 
 /* Keeps the names of members. A name at which nothing answers may be a machine that has left, or a typing error. Such
@@ -231,15 +231,16 @@ static int check_replacement(const struct admin_resize *run, bool has_left)
 {
     const struct admin_discovery *discovery = &run->joiners.discovery;
     if (would_only_shrink(run))
-        return admin_fail("%s has no new node, so nothing was changed. `torc-admin shrink %s` "
-                          "takes the machine out without a replacement",
-                          run->with.items[0], run->command.arguments[0]);
+        return admin_fail("%s has no new node, so nothing was changed. %s takes the machine out "
+                          "without a replacement",
+                          run->with.items[0],
+                          ADMIN_COMMAND("shrink %s", run->command.arguments[0]));
     for (size_t i = 0; i < discovery->count && run->asked.node_count == 0; i++) {
         if (cluster_map_find_node(&run->command.view.map, discovery->found[i].node.id) == NULL)
-            return admin_fail(
-                "%s has no %s, so nothing was changed. `torc-admin grow %s` adds the new nodes",
-                run->command.arguments[0], has_left ? "node in the cluster" : "dead node",
-                run->with.items[0]);
+            return admin_fail("%s has no %s, so nothing was changed. %s adds the new nodes",
+                              run->command.arguments[0],
+                              has_left ? "node in the cluster" : "dead node",
+                              ADMIN_COMMAND("grow %s", run->with.items[0]));
     }
     return 0;
 }

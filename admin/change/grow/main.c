@@ -40,7 +40,8 @@ static int wait_for_leader(struct admin_order *command)
         admin_wait_say(&wait, "waiting for a leader of shard 0");
         if (!admin_wait_next(&wait))
             return admin_fail("shard 0 has no leader that answers, so the cluster's order is "
-                              "unknown; `torc-admin status` says what is wrong");
+                              "unknown; %s says what is wrong",
+                              ADMIN_COMMAND("status"));
         if (admin_order_refresh(command) != 0)
             return 1;
     }
@@ -57,16 +58,17 @@ static int refuse_unordered_work(const struct admin_resize *run)
          i++) {
         if (map->groups[i].closing)
             return admin_fail("shard %u is being removed, and at feature level %u that is no "
-                              "order. `torc-admin shard remove %u` waits for it",
-                              map->groups[i].id, map->feature_level, map->groups[i].id);
+                              "order. %s waits for it",
+                              map->groups[i].id, map->feature_level,
+                              ADMIN_COMMAND("shard remove %u", map->groups[i].id));
     }
     for (uint32_t i = 0; run->way->is_single && i < map->node_count; i++) {
         const uint32_t id = map->nodes[i].id;
         if (map->nodes[i].state != CLUSTER_NODE_ACTIVE && cluster_map_has_replicas_on(map, id))
             return admin_fail("node %u gives its replicas up, and at feature level %u that is no "
-                              "order. `torc-admin node remove %u` "
-                              "waits for it, and `torc-admin node drain %u --cancel` stops it",
-                              id, map->feature_level, id, id);
+                              "order. %s waits for it, and %s stops it",
+                              id, map->feature_level, ADMIN_COMMAND("node remove %u", id),
+                              ADMIN_COMMAND("node drain %u --cancel", id));
     }
     return 0;
 }

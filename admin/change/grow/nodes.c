@@ -156,9 +156,8 @@ static int remove_node(struct admin_resize *run)
         if (answers && run->dead)
             return admin_guard_refuse_living(node->id);
         if (!answers && !run->dead)
-            return admin_fail("node %u does not answer. If it is gone for good, run `torc-admin "
-                              "node remove %u --dead`",
-                              node->id, node->id);
+            return admin_fail("node %u does not answer. If it is gone for good, run %s", node->id,
+                              ADMIN_COMMAND("node remove %u --dead", node->id));
         if (answers && cluster_map_has_replicas_on(&view->map, node->id) &&
             view->map.feature_level >= CLUSTER_LEVEL_SAFE)
             return admin_resize_give(run);

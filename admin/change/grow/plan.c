@@ -76,10 +76,11 @@ static int ask_usage(struct admin_resize *run)
         return 1;
     if (admin_usage_wait(&view->status, by == CLUSTER_BY_LOAD, USAGE_PATIENCE_MS, &run->usage))
         return 0;
-    return admin_fail("a plan by %s needs figures of every vnode, but %s. Nothing was changed; "
-                      "`torc-admin status` says what is wrong",
+    return admin_fail("a plan by %s needs figures of every vnode, but %s. Nothing was changed; %s "
+                      "says what is wrong",
                       cluster_measure_name(by),
-                      run->usage.knows_bytes ? run->usage.why_no_load : run->usage.why_no_bytes);
+                      run->usage.knows_bytes ? run->usage.why_no_load : run->usage.why_no_bytes,
+                      ADMIN_COMMAND("status"));
 }
 
 /* Measures again until the uneven load shows in new requests. Returns true if it never does. */

@@ -170,10 +170,11 @@ void admin_resize_remark_throttle(const struct admin_resize *run)
 {
     const uint64_t bytes_max = run->command.view.map.moves.bytes_max;
     if (run->throttle == NULL && bytes_max != MOVE_PACE_AUTO)
-        admin_print(admin_out(),
-                    "An earlier --throttle still holds: %s.\n"
-                    "`torc-admin rebalance --watch --throttle auto` ends that.\n",
-                    admin_rate_text(bytes_max).text);
+        fprintf(admin_out(),
+                "An earlier --throttle still holds: %s.\n"
+                "%s ends that.\n",
+                admin_rate_text(bytes_max).text,
+                ADMIN_COMMAND("rebalance --watch --throttle auto"));
 }
 
 static void print_plan(const struct admin_resize *run, FILE *out)

@@ -58,8 +58,8 @@ static int make_plan(struct admin_resize *run)
     struct cluster_shard_wish *wish = &run->asked.wish;
     for (uint32_t i = 0; i < wish->weight_count; i++) {
         if (wish->weighted[i] == 0 || cluster_map_find_group(map, wish->weighted[i]) == NULL)
-            return admin_refuse("there is no shard %u; `torc-admin shard list` shows them",
-                                wish->weighted[i]);
+            return admin_refuse("there is no shard %u; %s shows them", wish->weighted[i],
+                                ADMIN_COMMAND("shard list"));
     }
     wish->chooses = run->by != NULL || map->balancing.is_chosen;
     const int code = admin_resize_plan_step(run);
@@ -121,9 +121,8 @@ static void print_emptied(const struct admin_plan *plan)
 {
     for (size_t i = 0; i < plan->shard_count; i++) {
         if (plan->shards[i].weight == 0)
-            admin_print(admin_out(),
-                        "shard %u owns nothing; `torc-admin shard remove %u` removes it\n",
-                        plan->shards[i].id, plan->shards[i].id);
+            fprintf(admin_out(), "shard %u owns nothing; %s removes it\n", plan->shards[i].id,
+                    ADMIN_COMMAND("shard remove %u", plan->shards[i].id));
     }
 }
 
@@ -238,8 +237,8 @@ static int follow(struct admin_resize *run, const struct admin_status *before)
     run->is_done = own.misplaced == 0;
     if (own.misplaced > 0)
         return admin_fail("%s vnodes did not move as ordered: somebody cancelled or changed that "
-                          "meanwhile. `torc-admin rebalance --dry-run` shows what is left to do",
-                          admin_count(own.misplaced).text);
+                          "meanwhile. %s shows what is left to do",
+                          admin_count(own.misplaced).text, ADMIN_COMMAND("rebalance --dry-run"));
     print_outcome(run, before);
     return 0;
 }
@@ -294,10 +293,11 @@ static bool may_resume(const struct admin_status *status)
     if (differing == 0)
         return true;
     admin_harm(ADMIN_DELETES_DATA,
-               "Of %u moved vnodes the old copy is kept, because what arrived is not what left. "
-               "It is deleted when moves continue.\n`torc-admin move compare` shows the keys, and "
-               "\"A moved vnode that differs\" in docs/run/repair.md says what to do first.",
-               differing);
+               "Of %u moved vnodes the old copy is kept, because what arrived is not what left. It "
+               "is deleted when moves continue.\n"
+               "%s shows the keys, and \"A moved vnode that differs\" in docs/run/repair.md says "
+               "what to do first.",
+               differing, ADMIN_COMMAND("move compare"));
     return admin_agree("Delete the old copies, and let moves continue?");
 }
 
@@ -310,9 +310,10 @@ static int change_settings(struct admin_resize *run)
         admin_resize_set_moves(run, own.pause || (view->map.moves.paused && !own.resume)) != 0)
         return 1;
     if (own.pause)
-        admin_print(out, "moves are paused; `torc-admin rebalance --resume` lets them continue\n");
+        fprintf(out, "moves are paused; %s lets them continue\n",
+                ADMIN_COMMAND("rebalance --resume"));
     if (own.resume)
-        admin_print(out, "moves continue; `torc-admin rebalance --watch` shows them\n");
+        fprintf(out, "moves continue; %s shows them\n", ADMIN_COMMAND("rebalance --watch"));
     if (run->throttle != NULL)
         fprintf(out, "%s\n", admin_rate_text(run->bytes_max).text);
     return 0;
@@ -329,8 +330,8 @@ static int propose(struct admin_resize *run)
             cost_text(run->throttle != NULL ? run->bytes_max : now->bytes_max));
     warn_of_full_disks(run);
     if (now->paused)
-        admin_print(out,
-                    "Moves are paused: nothing moves before `torc-admin rebalance --resume`.\n");
+        fprintf(out, "Moves are paused: nothing moves before %s.\n",
+                ADMIN_COMMAND("rebalance --resume"));
     admin_harm_of_moves();
     if (admin_is_dry_run)
         return 0;
@@ -387,7 +388,7 @@ static int rest(struct admin_resize *run)
     const struct admin_plan *plan = &run->vnodes;
     FILE *out = admin_out();
     if (plan->moves == 0 && admin_moves_may_be_missing(&run->command.view.status))
-        return admin_fail(ADMIN_MOVES_MISSING_TEXT);
+        return admin_fail("%s", ADMIN_MOVES_MISSING_TEXT);
     if (plan->by != CLUSTER_BY_VNODES)
         admin_plan_print(plan, &run->forecast, out);
     if (plan->moves == 0) {

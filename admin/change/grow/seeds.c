@@ -54,9 +54,8 @@ void admin_seeds_renew(const struct cluster_map *map, uint32_t before)
             ADMIN_STORE(file.seeds[file.seed_count++], "%s", map->nodes[i].address);
     }
     if (net_cluster_file_replace(keys->cluster_path, &file, admin_why) != TORC_OK)
-        admin_print(stderr, "warning: the seeds keep the machines that have left: %s.\n",
-                    admin_why);
+        fprintf(stderr, "warning: the seeds keep the machines that have left: %s.\n", admin_why);
     else
-        admin_print(admin_out(), "The machines that have left are no longer seeds in %s.\n",
-                    keys->cluster_path);
+        fprintf(admin_out(), "The machines that have left are no longer seeds in %s.\n",
+                keys->cluster_path);
 }

@@ -77,8 +77,9 @@ static void show_additions(struct admin_resize *run)
     admin_resize_explain_number(run->asked.first_new_shard);
     if (plan->is_crowded)
         admin_harm(ADMIN_IS_DOUBTFUL,
-                   "That is too many replicas on one host or in one zone. `torc-admin replica "
-                   "balance` moves them once all nodes are back.");
+                   "That is too many replicas on one host or in one zone. %s moves them once all "
+                   "nodes are back.",
+                   ADMIN_COMMAND("replica balance"));
     if (plan->roomless != 0)
         admin_harm(ADMIN_IS_DOUBTFUL,
                    "Node %u has too little room on its disk for a new shard's share of the data.",
@@ -105,9 +106,9 @@ static int wait_until_serving(struct admin_resize *run, uint32_t shard)
             return 0;
         if (admin_wait_next(&wait))
             continue;
-        admin_fail("shard %u: %s. The shard is added, and will serve by itself when "
-                   "nothing prevents it; `torc-admin status` says what is wrong",
-                   shard, lack.text);
+        admin_fail("shard %u: %s. The shard is added, and will serve by itself when nothing "
+                   "prevents it; %s says what is wrong",
+                   shard, lack.text, ADMIN_COMMAND("status"));
         return ADMIN_EXIT_BLOCKED; /* After a failure, a script would add further shards. */
     }
 }
@@ -131,8 +132,8 @@ static int add(struct admin_resize *run)
     for (uint32_t i = 0; i < count && code == 0 && !run->command.detach; i++)
         code = wait_until_serving(run, first + i);
     if (code == 0)
-        admin_print(admin_out(), "Added. The new shards own no keys yet: `torc-admin rebalance` "
-                                 "gives them their share.\n");
+        fprintf(admin_out(), "Added. The new shards own no keys yet: %s gives them their share.\n",
+                ADMIN_COMMAND("rebalance"));
     return code;
 }
 
@@ -202,9 +203,9 @@ static int check_remove(struct admin_resize *run)
     uint64_t shard;
     if (!base_number_read_unsigned(base_bytes_of(text, strlen(text)), &shard) || shard == 0 ||
         shard > UINT32_MAX)
-        return admin_refuse("'%s' is not a shard; it must be a number from 1 on, such as 4. "
-                            "`torc-admin shard list` shows them",
-                            text);
+        return admin_refuse(
+            "'%s' is not a shard; it must be a number from 1 on, such as 4. %s shows them", text,
+            ADMIN_COMMAND("shard list"));
     run->asked.wish.removed = (uint32_t)shard;
     return 0;
 }
@@ -216,7 +217,8 @@ static int remove_shard(struct admin_resize *run)
     const struct cluster_map_group *group = cluster_map_find_group(map, shard);
     const bool is_due = group != NULL && !group->closing;
     if (shard >= map->next_group)
-        return admin_fail("there is no shard %u; `torc-admin shard list` shows them", shard);
+        return admin_fail("there is no shard %u; %s shows them", shard,
+                          ADMIN_COMMAND("shard list"));
     run->is_local = !is_due; /* A command that is repeated only waits. */
     int code = admin_resize_plan_step(run);
     if (code != 0)

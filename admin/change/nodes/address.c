@@ -100,8 +100,11 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
     if (order->detach)
         return admin_order_report(order, "");
     if (admin_level_is_old(order->view.status.map)) /* Shard 0 has no leader until then. */
-        return admin_order_report(order, "The nodes that answer have stored the address, and use "
-                                         "it. The map gets it after `torc-admin upgrade`.");
+        return admin_order_report(order,
+                                  admin_text("The nodes that answer have stored the address, and "
+                                             "use it. The map gets it after %s.",
+                                             ADMIN_COMMAND("upgrade"))
+                                      .text);
     if (!is_in_map(caller, node) && !map_can_change(&order->view))
         return admin_order_report(
             order, "The nodes that answer have stored the address, and use it. The map gets it "
@@ -112,8 +115,9 @@ static int follow(struct admin_order *order, struct admin_caller *caller,
     while (!is_in_map(caller, node)) {
         if (!admin_wait_next(&wait)) {
             admin_fail("blocked: the nodes use the address, but shard 0 has not put it into the "
-                       "map; `torc-admin status` shows which nodes do not reach each other. The "
-                       "order stays, and the cluster continues as soon as it can");
+                       "map; %s shows which nodes do not reach each other. The order stays, and "
+                       "the cluster continues as soon as it can",
+                       ADMIN_COMMAND("status"));
             return ADMIN_EXIT_BLOCKED;
         }
     }

@@ -87,19 +87,19 @@ static void print_limits(FILE *out, enum cluster_measure by,
 {
     uint32_t most = plan->figures.most_after_per_mille;
     if (by == CLUSTER_BY_VNODES && plan->lacks_room)
-        admin_print(out, "Warning: this plan may fill a disk. `torc-admin replica balance --by "
-                         "size` minds the disks.\n");
+        fprintf(out, "Warning: this plan may fill a disk. %s minds the disks.\n",
+                ADMIN_COMMAND("replica balance --by size"));
     else if (plan->lacks_room)
         fputs("Further moves would help, but their disks have no room.\n", out);
     else if (plan->leaders_suffice)
-        admin_print(out, "The table has the load after `torc-admin leader balance --by load`, "
-                         "which is enough.\n");
+        fprintf(out, "The table has the load after %s, which is enough.\n",
+                ADMIN_COMMAND("leader balance --by load"));
     else if (plan->figures.by != CLUSTER_BY_VNODES && !plan->figures.is_cut &&
              most > 1000 + 10 * order_tolerance_of_nodes(by).tolerance_percent)
-        admin_print(out,
-                    "A node keeps %u %% of its share. No further move helps: shards are too few or "
-                    "too unequal, or their replicas must stay apart or in place.\n",
-                    most / 10);
+        fprintf(out,
+                "A node keeps %u %% of its share. No further move helps: shards are too few or "
+                "too unequal, or their replicas must stay apart or in place.\n",
+                most / 10);
 }
 
 static void plan_print(FILE *out, const struct cluster_map *map, enum cluster_measure by,
@@ -168,8 +168,9 @@ static int check_rest(const struct admin_view *view, enum cluster_measure by,
     uint32_t count = admin_rule_violations(&view->map);
     if (count > 0)
         return admin_fail("%u %s too many replicas on one host or in one zone, because nodes are "
-                          "unreachable, full or being drained; `torc-admin node list` shows which",
-                          count, count == 1 ? "shard still has" : "shards still have");
+                          "unreachable, full or being drained; %s shows which",
+                          count, count == 1 ? "shard still has" : "shards still have",
+                          ADMIN_COMMAND("node list"));
     if (by != CLUSTER_BY_VNODES && plan->lacks_room)
         return admin_fail("the nodes are not balanced, because disks lack room. Make room, or wait "
                           "until the moved replicas have freed theirs, and run the command again");
@@ -192,10 +193,13 @@ static int carry_out(struct admin_order *order, enum cluster_measure by,
     if (admin_is_json)
         print_json(order, plan, fields, waits && code == 0);
     else if (code == 0 && orders)
-        admin_order_report(order, plan->figures.by == CLUSTER_BY_LOAD
-                                      ? "The replacements vote. `torc-admin leader balance --by "
-                                        "load` gives them their share of the reads."
-                                      : "The replacements vote.");
+        admin_order_report(
+            order,
+            plan->figures.by == CLUSTER_BY_LOAD
+                ? admin_text("The replacements vote. %s gives them their share of the reads.",
+                             ADMIN_COMMAND("leader balance --by load"))
+                      .text
+                : "The replacements vote.");
     return code;
 }
 

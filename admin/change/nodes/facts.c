@@ -33,7 +33,7 @@ int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
         return 0;
     }
     if (view->status.map == NULL)
-        return admin_fail(ADMIN_NO_MORE_ANSWERS);
+        return admin_fail("%s", ADMIN_NO_MORE_ANSWERS);
     /* A shard without a leader tells no usage, and must not keep the others from being balanced. */
     bool waits = admin_view_count_leaderless(view) == 0, by_load = by == CLUSTER_BY_LOAD;
     if (waits)
@@ -89,10 +89,8 @@ void admin_facts_print(FILE *out, const struct cluster_map *map,
 void admin_facts_advise(FILE *out, const struct cluster_map *map)
 {
     if (map->balancing.by != CLUSTER_BY_VNODES)
-        admin_print(out,
-                    "This command counts replicas. Afterwards, `torc-admin replica balance` evens "
-                    "the nodes out by %s.\n",
-                    cluster_measure_name(map->balancing.by));
+        fprintf(out, "This command counts replicas. Afterwards, %s evens the nodes out by %s.\n",
+                ADMIN_COMMAND("replica balance"), cluster_measure_name(map->balancing.by));
 }
 
 json_t *admin_facts_json(const struct cluster_map *map, const struct cluster_plan_figures *figures)

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "admin/client/facts.h"
 #include "admin/inspect/status/room.h"
 
@@ -43,9 +43,9 @@ static bool lacks_leader(const struct admin_view *view, const struct cluster_map
 {
     return !admin_view_is_led(view, group->id) &&
            block(rest,
-                 "shard %u has no leader. `torc-admin status` shows which of its nodes must be "
-                 "started; if their data is gone, see docs/run/repair.md#a-lost-majority",
-                 group->id);
+                 "shard %u has no leader. %s shows which of its nodes must be started; if their "
+                 "data is gone, see docs/run/repair.md#a-lost-majority",
+                 group->id, ADMIN_COMMAND("status"));
 }
 
 /* Looks at a replica that stays. A successor has to become a voter, and a voter may be needed for the new majority. */
@@ -56,31 +56,29 @@ static bool replica_blocks(const struct admin_view *view, uint32_t group,
     const struct admin_replica_report *status = admin_view_report_of(view, replica);
     uint32_t id = replica->node;
     if (node == NULL && admin_view_is_in_trouble(view, id))
-        return block(rest, "shard %u needs node %u, which " ADMIN_VIEW_TROUBLE, group, id);
+        return block(rest, "shard %u needs node %u, which %s", group, id, ADMIN_VIEW_TROUBLE);
     if (node == NULL)
-        return block(
-            rest,
-            "shard %u needs node %u, which does not answer. Start it; if it is gone for good, run "
-            "`torc-admin replace %u --with MACHINE` or `torc-admin node remove %u --dead`",
-            group, id, id, id);
-    if (status->lost)
         return block(rest,
-                     "shard %u needs its replica on node %u, which is lost. `torc-admin replica "
-                     "replace %u %u` rebuilds it",
-                     group, id, group, id);
+                     "shard %u needs node %u, which does not answer. Start it; if it is gone for "
+                     "good, run %s or %s",
+                     group, id, ADMIN_COMMAND("replace %u --with MACHINE", id),
+                     ADMIN_COMMAND("node remove %u --dead", id));
+    if (status->lost)
+        return block(rest, "shard %u needs its replica on node %u, which is lost. %s rebuilds it",
+                     group, id, ADMIN_COMMAND("replica replace %u %u", group, id));
     uint64_t missing = node->rebuilds_missing_bytes;
     if (!node->disk_full && missing > 0 && status->rebuild != NULL &&
         status->rebuild->from_node == 0)
         return block(rest,
                      "shard %u needs node %u, on whose disk %s of room are missing. Make room "
-                     "there, or choose another "
-                     "node with `torc-admin replica replace %u %u --to NODE`",
-                     group, id, admin_bytes(missing).text, group, id);
+                     "there, or choose another node with %s",
+                     group, id, admin_bytes(missing).text,
+                     ADMIN_COMMAND("replica replace %u %u --to NODE", group, id));
     return node->disk_full && !replica->voter &&
            block(rest,
                  "shard %u needs node %u, whose disk is full. Make room there, or choose another "
-                 "node with `torc-admin replica replace %u %u --to NODE`",
-                 group, id, group, id);
+                 "node with %s",
+                 group, id, ADMIN_COMMAND("replica replace %u %u --to NODE", group, id));
 }
 
 static bool lacks_node(const struct admin_view *view, const struct cluster_spread *spread,
@@ -95,15 +93,14 @@ static bool lacks_node(const struct admin_view *view, const struct cluster_sprea
     if (obstacle == CLUSTER_NO_PLACE)
         return block(rest,
                      "on each free node, the replica of shard %u from node %u would be one too "
-                     "many for its host or zone. Start the nodes that are down, add one, or run "
-                     "`torc-admin replica replace %u %u --to NODE --force`",
-                     group->id, leaver, group->id, leaver);
+                     "many for its host or zone. Start the nodes that are down, add one, or run %s",
+                     group->id, leaver,
+                     ADMIN_COMMAND("replica replace %u %u --to NODE --force", group->id, leaver));
     return obstacle == CLUSTER_NO_NODE &&
            block(rest,
                  "no node can take the replica of shard %u from node %u: each other one has a "
-                 "replica of it already, does not answer, is full or is drained. `torc-admin node "
-                 "add ADDRESS` adds a node",
-                 group->id, leaver);
+                 "replica of it already, does not answer, is full or is drained. %s adds a node",
+                 group->id, leaver, ADMIN_COMMAND("node add ADDRESS"));
 }
 
 static bool leader_is_cut_off(const struct admin_view *view, const struct cluster_map_group *group,
@@ -113,8 +110,8 @@ static bool leader_is_cut_off(const struct admin_view *view, const struct cluste
     return admin_facts_is_link_down(view, leader, node) &&
            block(rest,
                  "shard %u needs node %u, which its leader on node %u cannot reach. Repair the "
-                 "network between them; `torc-admin status` lists the broken links",
-                 group->id, node, leader);
+                 "network between them; %s lists the broken links",
+                 group->id, node, leader, ADMIN_COMMAND("status"));
 }
 
 /* ---- All groups ---- */
@@ -156,9 +153,9 @@ static bool is_called_off(const struct cluster_map_group *group, const struct ad
             rest->is_called_off |= rest->blocked == 0;
             return block(rest,
                          "shard %u keeps its replica on node %u, because the move to node %u was "
-                         "called off. If `torc-admin status` shows a broken link to that node, "
-                         "repair the link. Then run the command again",
-                         group->id, replica->node, goal->steps[j].node);
+                         "called off. If %s shows a broken link to that node, repair the link. "
+                         "Then run the command again",
+                         group->id, replica->node, goal->steps[j].node, ADMIN_COMMAND("status"));
         }
     }
     return false;
@@ -178,10 +175,9 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
             continue;
         ret_rest->groups++;
         if (cluster_shortfall_has(&shortfall, &view->map, g, goal->leaver))
-            block(ret_rest,
-                  "no node can take the replica of shard %u from node %u: %s. " ADMIN_ROOM_HELP,
+            block(ret_rest, "no node can take the replica of shard %u from node %u: %s. %s",
                   view->map.groups[g].id, goal->leaver,
-                  admin_room_text(&view->map, &shortfall).text);
+                  admin_room_text(&view->map, &shortfall).text, ADMIN_ROOM_HELP);
         else if (!is_called_off(&view->map.groups[g], goal, ret_rest))
             find_blocker(view, &spread, &view->map.groups[g], goal->leaver, ret_rest);
     }
@@ -189,7 +185,7 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
         ret_rest->groups = 1;
         block(ret_rest,
               "node %u has not got the map. It must run, and the other nodes must reach its "
-              "address; `torc-admin node address %u ADDRESS` corrects that",
-              goal->joiner, goal->joiner);
+              "address; %s corrects that",
+              goal->joiner, ADMIN_COMMAND("node address %u ADDRESS", goal->joiner));
     }
 }

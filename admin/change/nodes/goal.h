@@ -4,6 +4,7 @@
 #ifndef TORC_ADMIN_CHANGE_NODES_GOAL_H
 #define TORC_ADMIN_CHANGE_NODES_GOAL_H
 
+#include "admin/cli/text.h"
 #include "admin/client/view.h"
 
 struct admin_goal {  /* Zero in a field asks for nothing. */
@@ -14,7 +15,7 @@ struct admin_goal {  /* Zero in a field asks for nothing. */
     size_t step_count;
 };
 
-enum { ADMIN_BLOCKER_SIZE = 512 };
+enum { ADMIN_BLOCKER_SIZE = ADMIN_TEXT_SIZE };
 
 struct admin_goal_rest {
     uint32_t groups;  /* Groups that still have to change. */

@@ -39,11 +39,13 @@ int admin_guard_count(const struct cluster_map *map, uint32_t leaver)
         return 0;
     for (uint32_t at = 0; at < map->node_count; at++)
         has_drained |= map->nodes[at].id != leaver && map->nodes[at].state == CLUSTER_NODE_DRAINING;
-    return admin_fail(
-        "%s, so nothing was changed. First add one with `torc-admin node add ADDRESS`%s, or use "
-        "`torc-admin replace %u --with MACHINE`",
-        text, has_drained ? ", or keep a drained one with `torc-admin node drain ID --cancel`" : "",
-        leaver);
+    return admin_fail("%s, so nothing was changed. First add one with %s%s, or use %s", text,
+                      ADMIN_COMMAND("node add ADDRESS"),
+                      has_drained ? admin_text(", or keep a drained one with %s",
+                                               ADMIN_COMMAND("node drain ID --cancel"))
+                                        .text
+                                  : "",
+                      ADMIN_COMMAND("replace %u --with MACHINE", leaver));
 }
 
 int admin_guard_majority(const struct admin_view *view)
@@ -51,9 +53,10 @@ int admin_guard_majority(const struct admin_view *view)
     if (admin_view_is_led(view, CLUSTER_PLACEMENT_GROUP) ||
         cluster_repair_has_majority(&view->map, view->liveness, &view->map.groups[0]))
         return 0;
-    return admin_fail("shard 0 has no majority, so no node can be replaced or removed, and nothing "
-                      "was changed. Start the missing nodes with their data. If that is gone, "
-                      "`torc-admin recover --lost NODES` prints a plan");
+    return admin_fail(
+        "shard 0 has no majority, so no node can be replaced or removed, and nothing was changed. "
+        "Start the missing nodes with their data. If that is gone, %s prints a plan",
+        ADMIN_COMMAND("recover --lost NODES"));
 }
 
 int admin_guard_refuse_living(uint32_t node)

@@ -91,9 +91,8 @@ static int check_address(const struct cluster_map *map, const char *address, uin
 {
     const struct cluster_map_node *owner = admin_map_node_at(map, address);
     if (owner != NULL && owner->id != replaces)
-        return admin_fail("that is the address of node %u; `torc-admin replace %u --with %s` "
-                          "puts the new node in its place",
-                          owner->id, owner->id, address);
+        return admin_fail("that is the address of node %u; %s puts the new node in its place",
+                          owner->id, ADMIN_COMMAND("replace %u --with %s", owner->id, address));
     return 0;
 }
 
@@ -105,8 +104,8 @@ int admin_joiners_check(const struct admin_joiners *joiners, const struct cluste
         if (known != NULL && admin_guard_stays(map, known->id) != 0)
             return 1;
         if (known != NULL && known->state != CLUSTER_NODE_ACTIVE)
-            return admin_fail("node %u is drained; first run `torc-admin node drain %u --cancel`",
-                              known->id, known->id);
+            return admin_fail("node %u is drained; first run %s", known->id,
+                              ADMIN_COMMAND("node drain %u --cancel", known->id));
         if (known == NULL &&
             check_address(map, node->address, replaced_by(joiners, map, node)) != 0)
             return 1;

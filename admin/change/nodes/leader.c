@@ -38,9 +38,8 @@ static int transfer(struct admin_view *view, char **arguments, bool json)
         return 2;
     const char *obstacle = admin_facts_obstacle(view, cluster_map_replica_on(group, node->id));
     if (obstacle != NULL)
-        return admin_fail(
-            "node %u cannot lead shard %u: it %s. `torc-admin replica list` shows the others",
-            node->id, group->id, obstacle);
+        return admin_fail("node %u cannot lead shard %u: it %s. %s shows the others", node->id,
+                          group->id, obstacle, ADMIN_COMMAND("replica list"));
     bool has_moved;
     int code = admin_leaders_transfer(view, group->id, node->id, &has_moved);
     if (code == 0 && json)
@@ -152,7 +151,8 @@ static int prefer(struct admin_view *view, char *zone, FILE *out)
     if (strcmp(view->map.preferred_zone, zone) == 0)
         return 0;
     return admin_fail("the nodes that answer do not have that in their maps, so no leader has "
-                      "moved. `torc-admin leader balance` moves them");
+                      "moved. %s moves them",
+                      ADMIN_COMMAND("leader balance"));
 }
 
 int admin_leader_prefer_main(int argc, char **argv)

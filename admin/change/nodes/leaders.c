@@ -72,9 +72,9 @@ static int carry_out(struct admin_view *view, const struct transfers *plan)
                               "leader on node %u. Repair the network between them",
                               plan->nodes[open], plan->groups[open], leaders[open]);
         if (is_late)
-            return admin_fail("node %u has not taken shard %u over; `torc-admin status` shows "
-                              "whether it lags or is cut off",
-                              plan->nodes[open], plan->groups[open]);
+            return admin_fail(
+                "node %u has not taken shard %u over; %s shows whether it lags or is cut off",
+                plan->nodes[open], plan->groups[open], ADMIN_COMMAND("status"));
         for (uint32_t i = 0; i < view->map.node_count; i++)
             ask(view, &view->map.nodes[i], plan, leaders);
         (void)admin_wait_next(&wait); /* A look follows, even after the deadline. */
@@ -107,10 +107,10 @@ static void warn_of_broken_link(const struct admin_view *view, const struct clus
         for (uint32_t i = 0; i < group->replica_count; i++) {
             if (!admin_facts_is_link_down(view, facts->shards[g].leader, group->replicas[i].node))
                 continue;
-            admin_print(stderr,
-                        "Node %u cannot reach node %u, so the leaders may stay uneven. `torc-admin "
-                        "status` lists the broken links.\n",
-                        facts->shards[g].leader, group->replicas[i].node);
+            fprintf(stderr,
+                    "Node %u cannot reach node %u, so the leaders may stay uneven. %s lists the "
+                    "broken links.\n",
+                    facts->shards[g].leader, group->replicas[i].node, ADMIN_COMMAND("status"));
             return;
         }
     }
@@ -139,7 +139,7 @@ static int store_wanted(const struct admin_view *view, const struct cluster_lead
     if (!differs)
         return 0;
     if (view->status.map == NULL)
-        return admin_fail(ADMIN_NO_MORE_ANSWERS);
+        return admin_fail("%s", ADMIN_NO_MORE_ANSWERS);
     struct cluster_decision decision =
         cluster_figures_decision(&plan->figures, CLUSTER_MOVES_LEADERS, CLUSTER_CAUSE_OPERATOR);
     decision.time_ms = admin_unix_ms();
@@ -159,9 +159,9 @@ static int check_all_are_led(const struct admin_view *view)
     const uint32_t count = admin_view_count_leaderless(view);
     if (count == 0)
         return 0;
-    return admin_fail("%u %s no leader, so the command balanced only the other shards; "
-                      "`torc-admin status` says what is wrong",
-                      count, count == 1 ? "shard has" : "shards have");
+    return admin_fail(
+        "%u %s no leader, so the command balanced only the other shards; %s says what is wrong",
+        count, count == 1 ? "shard has" : "shards have", ADMIN_COMMAND("status"));
 }
 
 int admin_leaders_balance(struct admin_view *view, const struct cluster_facts *facts,
@@ -176,8 +176,10 @@ int admin_leaders_balance(struct admin_view *view, const struct cluster_facts *f
     warn_of_broken_link(view, facts);
     bool stores = plan->figures.by == CLUSTER_BY_VNODES || all_can_lead(facts);
     if (!stores)
-        admin_print(stderr, "Some replicas cannot lead now, so the nodes will not keep to these "
-                            "leaders. Run `torc-admin leader balance` again when all can.\n");
+        fprintf(stderr,
+                "Some replicas cannot lead now, so the nodes will not keep to these leaders. Run "
+                "%s again when all can.\n",
+                ADMIN_COMMAND("leader balance"));
     /* The map comes first, or a node would hand back what it has just got. */
     int stored = stores ? store_wanted(view, plan) : 0;
     unpin_all(view);

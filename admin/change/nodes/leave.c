@@ -18,9 +18,9 @@ static void warn_of_room(FILE *out, const struct admin_view *view, uint32_t node
     struct cluster_shortfall shortfall;
     admin_room_without(view, node, &shortfall);
     if (shortfall.count > 0)
-        admin_print(out, "WARNING: %s, so %u %s will wait.\n",
-                    admin_room_text(&view->map, &shortfall).text, shortfall.count,
-                    shortfall.count == 1 ? "replica" : "replicas");
+        fprintf(out, "WARNING: %s, so %u %s will wait.\n",
+                admin_room_text(&view->map, &shortfall).text, shortfall.count,
+                shortfall.count == 1 ? "replica" : "replicas");
 }
 
 static void describe(const struct admin_order *order, const struct cluster_map_node *node,
@@ -71,9 +71,9 @@ static int drain(struct admin_order *order)
     if (node == NULL)
         return 2;
     if (!order->flag) {
-        const struct admin_text result = admin_text(
-            "The node has no replicas. `torc-admin node remove %u` takes it out of the cluster.",
-            node->id);
+        const struct admin_text result =
+            admin_text("The node has no replicas. %s takes it out of the cluster.",
+                       ADMIN_COMMAND("node remove %u", node->id));
         return empty(order, node, CLUSTER_NODE_DRAINING, result.text);
     }
     admin_preview(&order->view, (struct admin_preview){0});
@@ -82,9 +82,11 @@ static int drain(struct admin_order *order)
         return 1;
     int code = admin_order_place(order, admin_change_node_state(node->id, CLUSTER_NODE_ACTIVE));
     return code != 0 ? code
-                     : admin_order_finish(order, &(struct admin_goal){0},
-                                          "The node may get replicas again. `torc-admin replica "
-                                          "balance` gives it its share.");
+                     : admin_order_finish(
+                           order, &(struct admin_goal){0},
+                           admin_text("The node may get replicas again. %s gives it its share.",
+                                      ADMIN_COMMAND("replica balance"))
+                               .text);
 }
 
 int admin_node_drain_main(int argc, char **argv)

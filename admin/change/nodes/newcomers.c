@@ -44,10 +44,10 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
     if (check_way(found) != 0)
         return 1;
     if (failure != NULL && owner != NULL && owner->joined)
-        return admin_fail(
-            "node %u has joined at %s, and %s. Start it, and the cluster continues. If it is lost, "
-            "start a new node, and run `torc-admin replace %u --with MACHINE`",
-            owner->id, owner->address, failure, owner->id);
+        return admin_fail("node %u has joined at %s, and %s. Start it, and the cluster continues. "
+                          "If it is lost, start a new node, and run %s",
+                          owner->id, owner->address, failure,
+                          ADMIN_COMMAND("replace %u --with MACHINE", owner->id));
     if (failure != NULL)
         return admin_fail("the node at %s %s. A new node must run: use `torc-setup` on its "
                           "machine, or `torc-shard format --dir DIR --cluster %s` and start it",
@@ -86,10 +86,10 @@ static bool comes_along(const struct cluster_map *map, const struct cluster_orde
     if (admin_newcomer_may_replace(leavers, owner))
         return !found->report->initialised;
     if (owner != NULL && !found->report->initialised)
-        admin_print(stderr,
-                    "The new node at %s stays out: it has the address of node %u, and waits for "
-                    "`torc-admin replace %u --with %s`.\n",
-                    found->reached, owner->id, owner->id, found->reached);
+        fprintf(stderr,
+                "The new node at %s stays out: it has the address of node %u, and waits for %s.\n",
+                found->reached, owner->id,
+                ADMIN_COMMAND("replace %u --with %s", owner->id, found->reached));
     return owner == NULL && !found->report->initialised;
 }
 
@@ -129,9 +129,10 @@ static int check_moved(const struct cluster_map *map, const struct cluster_map_n
         return admin_fail("the node at %s is node %u, and not node %u", found->reached,
                           found->node.id, moved->id);
     if (memcmp(&found->node.storage, &moved->storage, WIRE_ID_SIZE) != 0)
-        return admin_fail("the node at %s has another data directory than node %u had. Start it "
-                          "with that one; if that is lost, " BASE_ADVICE_LOST,
-                          found->reached, moved->id);
+        return admin_fail(
+            "the node at %s has another data directory than node %u had. Start it with that one; "
+            "if that is lost, start a newly formatted node, and run %s (see docs/run/repair.md)",
+            found->reached, moved->id, ADMIN_COMMAND("replace NODE --with MACHINE"));
     return 0;
 }
 

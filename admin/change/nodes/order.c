@@ -33,7 +33,7 @@ int admin_order_refresh(struct admin_order *order)
     } while (order->view.status.map == NULL && admin_wait_next(&wait));
     if (order->view.status.map != NULL)
         return 0;
-    return admin_fail(ADMIN_NO_MORE_ANSWERS);
+    return admin_fail("%s", ADMIN_NO_MORE_ANSWERS);
 }
 
 int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
@@ -144,15 +144,15 @@ static void show(struct watch *watch, const struct admin_view *view,
     if (now_ms - watch->free_ms >= BLOCKER_AGE_MS && now_ms - watch->said_ms >= LINE_INTERVAL_MS &&
         strcmp(watch->said, rest->text) != 0) {
         watch->said_ms = now_ms;
-        admin_print(stderr, "blocked: %s\n", rest->text);
+        fprintf(stderr, "blocked: %s\n", rest->text);
         memcpy(watch->said, rest->text, sizeof(watch->said));
     } else if (rest->blocked == 0 && now_ms - watch->advanced_ms >= STALL_MS) {
-        admin_print(
-            stderr,
-            "no progress for %d s%s%s. `torc-admin status` shows nodes that do not hear "
-            "each other. If a copy begins again and again, a disk lacks room for the "
-            "writes during it: free space, or raise the setting rebuild_rate_max if it is set\n",
-            STALL_MS / 1000, rest->text[0] == '\0' ? "" : "; ", rest->text);
+        fprintf(stderr,
+                "no progress for %d s%s%s. %s shows nodes that do not hear each other. If a copy "
+                "begins again and again, a disk lacks room for the writes during it: free space, "
+                "or raise the setting rebuild_rate_max if it is set\n",
+                STALL_MS / 1000, rest->text[0] == '\0' ? "" : "; ", rest->text,
+                ADMIN_COMMAND("status"));
         watch->advanced_ms = now_ms;
     }
     if (!isatty(STDERR_FILENO) && now_ms - watch->line_ms < LINE_INTERVAL_MS)
@@ -213,8 +213,8 @@ int admin_order_report(const struct admin_order *order, const char *result)
         admin_json_print(
             ADMIN_JSON("done", json_boolean(!order->detach), "elapsed_ms", elapsed_ms));
     else if (order->detach)
-        admin_print(stdout, "Ordered. `torc-admin replica list` shows how far it is.\n");
+        printf("Ordered. %s shows how far it is.\n", ADMIN_COMMAND("replica list"));
     else
-        admin_print(stdout, "Done in %s. %s\n", admin_duration(elapsed_ms).text, result);
+        printf("Done in %s. %s\n", admin_duration(elapsed_ms).text, result);
     return 0;
 }

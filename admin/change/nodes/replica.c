@@ -53,8 +53,8 @@ static enum verdict examine(struct admin_view *view, uint32_t group,
         *ret_reason = admin_text("does not vote now");
         return ABSENT;
     }
-    admin_print(stderr, "Node %u reads its rows of shard %u, to find damage first.\n", voter->node,
-                group);
+    fprintf(stderr, "Node %u reads its rows of shard %u, to find damage first.\n", voter->node,
+            group);
     struct admin_wait wait = admin_wait_for(READY_MS, PAUSE_MS);
     do {
         status = admin_rows_read(&view->status, group, voter->node, stderr, ret_reason);
@@ -90,16 +90,16 @@ static int remaining_check(struct admin_view *view, const struct cluster_map_gro
             damaged_node = voters[i].node;
             damage = reason;
         } else if (verdict != INTACT) {
-            admin_print(stderr, "The rows on node %u were not checked: the node %s.\n",
-                        voters[i].node, reason.text);
+            fprintf(stderr, "The rows on node %u were not checked: the node %s.\n", voters[i].node,
+                    reason.text);
         }
         usable -= verdict == DAMAGED || verdict == ABSENT;
         if (damaged_node != 0 && usable <= count / 2)
-            return admin_fail("nothing was changed, because shard %u would have no majority "
-                              "without its replica on node %u: node %u %s. It is rebuilt by itself "
-                              "from the other replicas, unless replace_after is 0; `torc-admin "
-                              "status` shows how far that is. Then run this command again",
-                              id, node, damaged_node, damage.text);
+            return admin_fail(
+                "nothing was changed, because shard %u would have no majority without its replica "
+                "on node %u: node %u %s. It is rebuilt by itself from the other replicas, unless "
+                "replace_after is 0; %s shows how far that is. Then run this command again",
+                id, node, damaged_node, damage.text, ADMIN_COMMAND("status"));
     }
     return 0;
 }
@@ -150,10 +150,9 @@ static int replace(struct admin_order *order)
     if (to == NULL)
         return 2;
     if (to == from && group->id != CLUSTER_PLACEMENT_GROUP && keeps_its_replicas(view, to->id))
-        return admin_fail(
-            "node %u deletes no replica while other nodes contradict its replica of shard 0. Copy "
-            "its data directory, and run `torc-admin replica replace 0 %u` first",
-            to->id, to->id);
+        return admin_fail("node %u deletes no replica while other nodes contradict its replica of "
+                          "shard 0. Copy its data directory, and run %s first",
+                          to->id, ADMIN_COMMAND("replica replace 0 %u", to->id));
     struct admin_goal goal = {.joiner = to->id};
     const struct cluster_map_replica *old = cluster_map_replica_on(group, from->id);
     const struct cluster_map_replica *there = cluster_map_replica_on(group, to->id);
@@ -165,15 +164,14 @@ static int replace(struct admin_order *order)
     if (is_successor) /* The command was given before. */
         return admin_order_finish(order, &goal, result);
     if (old == NULL)
-        return admin_refuse(
-            "shard %u has no replica on node %u; `torc-admin replica list` shows where it has",
-            group->id, from->id);
+        return admin_refuse("shard %u has no replica on node %u; %s shows where it has", group->id,
+                            from->id, ADMIN_COMMAND("replica list"));
     if (there != NULL && there != old && there->fate != CLUSTER_LEAVES &&
         old->fate != CLUSTER_LEAVES)
         return admin_fail("node %u has a replica of shard %u already; choose another one with --to",
                           to->id, group->id);
     if (admin_view_is_in_trouble(view, to->id))
-        return admin_fail("node %u " ADMIN_VIEW_TROUBLE, to->id);
+        return admin_fail("node %u %s", to->id, ADMIN_VIEW_TROUBLE);
     if (view->liveness[to - view->map.nodes] != CLUSTER_ALIVE)
         return admin_fail(
             "node %u does not answer, or its disk is full; choose another one with --to", to->id);

@@ -30,7 +30,6 @@ static void replica_add(const struct admin_view *view, const struct cluster_map_
 static int list(struct admin_view *view, char **, bool json)
 {
     struct admin_listing listing = admin_listing(">shard\t>node\t>replica\trole\tstate");
-    listing.table.has_messages = true;
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         for (uint32_t i = 0; i < view->map.groups[g].replica_count; i++)
             replica_add(view, &view->map.groups[g], &view->map.groups[g].replicas[i], &listing);

@@ -9,8 +9,8 @@
 static void print_spoiler(FILE *out, const struct cluster_map_node *node)
 {
     if (node->zone[0] == '\0')
-        admin_print(out, "node %u has no zone. `torc-admin node zone %u NAME` gives it one.\n",
-                    node->id, node->id);
+        fprintf(out, "node %u has no zone. %s gives it one.\n", node->id,
+                ADMIN_COMMAND("node zone %u NAME", node->id));
     else
         fprintf(out, "node %u is in zone %s, and another node of its host %s is not.\n", node->id,
                 node->zone, node->host);
@@ -78,8 +78,6 @@ void admin_rule_advise(FILE *out, const struct cluster_map *map)
     }
     uint32_t count = admin_rule_violations(map);
     if (count > 0)
-        admin_print(out,
-                    "%u %s too many replicas on one host or in one zone. `torc-admin replica "
-                    "balance` moves them.\n",
-                    count, count == 1 ? "shard has" : "shards have");
+        fprintf(out, "%u %s too many replicas on one host or in one zone. %s moves them.\n", count,
+                count == 1 ? "shard has" : "shards have", ADMIN_COMMAND("replica balance"));
 }

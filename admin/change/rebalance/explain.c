@@ -54,14 +54,14 @@ static void move_print(const struct explanation *explanation, const struct admin
                 admin_bytes(move->sent_bytes).text);
     fprintf(out, "\n");
     for (size_t i = 0; i < reasons->count; i++)
-        admin_print(out, "%s%s\n", i == 0 ? "because " : "        ", reasons->items[i]);
+        fprintf(out, "%s%s\n", i == 0 ? "because " : "        ", reasons->items[i]);
 }
 
 static void pacing_print(const struct admin_status *status, uint32_t group, FILE *out)
 {
     json_t *list = admin_pacing_json_of_group(status, group);
     for (size_t i = 0; i < json_array_size(list); i++)
-        admin_print(out, "pacing  %s\n", admin_json_get_text(json_array_get(list, i), "text"));
+        fprintf(out, "pacing  %s\n", admin_json_get_text(json_array_get(list, i), "text"));
     json_decref(list);
 }
 
@@ -105,8 +105,7 @@ static void figure_print(const struct admin_figures *figures, uint32_t vnode)
                admin_figure_rate(usage->traffic.writes).text,
                admin_bytes(usage->traffic.written_bytes / 60).text);
     if (!figure->knows_bytes || !figure->knows_load)
-        admin_print(stdout, "%s    not known: %s\n", figure->knows_bytes ? "load" : "size",
-                    figures->missing);
+        printf("%s    not known: %s\n", figure->knows_bytes ? "load" : "size", figures->missing);
 }
 
 /* Returns 0, or 1 after it has printed what is wrong. */

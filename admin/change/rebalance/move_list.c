@@ -37,8 +37,6 @@ static void causes_find(const struct cluster_map *map, const struct admin_moves 
 /* ---- For people ---- */
 
 /* Has --watch, since --throttle alone would also order a rebalance. */
-#define THROTTLE_HINT "`torc-admin rebalance --watch --throttle auto` ends that"
-
 static bool is_listed(const struct admin_move *move)
 {
     return move->step == ADMIN_MOVE_COPIED || move->step == ADMIN_MOVE_SEALED ||
@@ -104,22 +102,22 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
         fprintf(out, moves->may_be_missing ? "the map shows no moves\n"
                                            : "every vnode is where it should be\n");
     else
-        admin_print(out, "%s %s to move%s\n", admin_count(moves->left).text,
-                    moves->left == 1 ? "vnode is" : "vnodes are",
-                    !moves->paused ? ""
-                    : moves->differing > 0
-                        ? "; moves are paused"
-                        : "; moves are paused (`torc-admin rebalance --resume`)");
+        fprintf(
+            out, "%s %s to move%s\n", admin_count(moves->left).text,
+            moves->left == 1 ? "vnode is" : "vnodes are",
+            !moves->paused ? ""
+            : moves->differing > 0
+                ? "; moves are paused"
+                : admin_text("; moves are paused (%s)", ADMIN_COMMAND("rebalance --resume")).text);
     if (moves->bytes_max != MOVE_PACE_AUTO)
-        admin_print(out, "%s; %s\n", admin_rate_text(moves->bytes_max).text,
-                    moves->balancer_throttles ? "`torc-admin balance --throttle auto` ends that"
-                                              : THROTTLE_HINT);
+        fprintf(out, "%s; %s ends that\n", admin_rate_text(moves->bytes_max).text,
+                ADMIN_COMMAND("%s --throttle auto",
+                              moves->balancer_throttles ? "balance" : "rebalance --watch"));
     if (moves->window_wait_ms > 0)
         fprintf(out, "these moves are automatic, and their window opens in %s\n",
                 admin_duration(moves->window_wait_ms).text);
     cleaned_print(moves, out);
     struct admin_table table = admin_table(">vnode\t>from\t>to\t>keys sent\t>bytes sent\t>since\t");
-    table.has_messages = true;
     for (uint32_t v = 0; v < moves->count; v++) {
         if (is_listed(&moves->items[v]))
             move_row(&moves->items[v], now_ms, &table);
@@ -150,7 +148,7 @@ static void faults_print(const struct admin_reasons *faults, uint32_t left, FILE
     if (faults->count > 0 && left > 0)
         fprintf(out, "\nmoves are held up:\n");
     for (size_t i = 0; i < faults->count; i++)
-        admin_print(out, "  %s\n", faults->items[i]);
+        fprintf(out, "  %s\n", faults->items[i]);
 }
 
 /* Prints nothing if no vnode has moved since the nodes started. */

@@ -198,11 +198,13 @@ bool admin_moves_may_be_missing(const struct admin_status *status)
 static void leaders_add(const struct admin_status *status, const struct admin_moves *moves,
                         const struct admin_move *only, struct admin_reasons *reasons)
 {
-    char shards[ADMIN_REASON_SIZE / 2] = "";
+    char shards[256] = "";
     size_t count = 0;
     if (admin_moves_may_be_missing(status))
-        reason_add(reasons, "shard 0 (which keeps the cluster map) has no leader, so nobody takes "
-                            "note of what has moved; `torc-admin status` says what is wrong");
+        reason_add(reasons,
+                   "shard 0 (which keeps the cluster map) has no leader, so nobody takes note of "
+                   "what has moved; %s says what is wrong",
+                   ADMIN_COMMAND("status"));
     for (size_t i = 0; i < status->map->group_count; i++) {
         uint32_t group = status->map->groups[i].id;
         if (group == 0 || admin_status_is_led(status, group))
@@ -213,9 +215,9 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
             ADMIN_APPEND(shards, "%s%u", count++ == 0 ? "" : ", ", group);
     }
     if (count > 0)
-        reason_add(reasons,
-                   "%s %s %s no leader that serves; `torc-admin status` says what is wrong",
-                   count == 1 ? "shard" : "shards", shards, count == 1 ? "has" : "have");
+        reason_add(reasons, "%s %s %s no leader that serves; %s says what is wrong",
+                   count == 1 ? "shard" : "shards", shards, count == 1 ? "has" : "have",
+                   ADMIN_COMMAND("status"));
 }
 
 /* Returns true if the node has a replica of a shard that is to get a vnode, or this vnode. */
@@ -259,7 +261,7 @@ void admin_moves_faults(const struct admin_status *status, const struct admin_mo
 {
     ret_reasons->count = 0;
     if (moves->left == 0 && admin_moves_may_be_missing(status))
-        reason_add(ret_reasons, ADMIN_MOVES_MISSING_TEXT);
+        reason_add(ret_reasons, "%s", ADMIN_MOVES_MISSING_TEXT);
     if (moves->left == 0)
         return;
     leaders_add(status, moves, only, ret_reasons);
@@ -272,19 +274,22 @@ void admin_moves_explain(const struct admin_status *status, const struct admin_m
     ret_reasons->count = 0;
     if (moves->window_wait_ms > 0)
         reason_add(ret_reasons,
-                   "automatic balancing has ordered these moves, and its window opens in %s; "
-                   "`torc-admin balance --window always` lets them continue now",
-                   admin_duration(moves->window_wait_ms).text);
+                   "automatic balancing has ordered these moves, and its window opens in %s; %s "
+                   "lets them continue now",
+                   admin_duration(moves->window_wait_ms).text,
+                   ADMIN_COMMAND("balance --window always"));
     /* If copies differ, resuming would delete the old ones, which are needed. */
     if (moves->paused && moves->differing == 0)
-        reason_add(ret_reasons,
-                   "moves are paused; `torc-admin rebalance --resume` lets them continue");
+        reason_add(ret_reasons, "moves are paused; %s lets them continue",
+                   ADMIN_COMMAND("rebalance --resume"));
     leaders_add(status, moves, NULL /* only */, ret_reasons);
     disks_add(status, moves, NULL /* only */, ret_reasons);
     obstacles_add(moves, 0 /* any shard */, ret_reasons);
     if (ret_reasons->count == 0)
-        reason_add(ret_reasons, "the shards' leaders name no reason; if this lasts, `torc-admin "
-                                "status` and the nodes' logs may say more");
+        reason_add(ret_reasons,
+                   "the shards' leaders name no reason; if this lasts, %s and the nodes' logs may "
+                   "say more",
+                   ADMIN_COMMAND("status"));
 }
 
 /* Returns true if the shard has begun to copy vnodes, and an obstacle holds up each of them. */

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "admin/cli/command.h"
 #include "admin/client/status.h"
 
 enum admin_move_step {
@@ -58,11 +59,12 @@ bool admin_moves_are_restrained(const struct admin_status *status);
  * map without moves proves nothing. */
 bool admin_moves_may_be_missing(const struct admin_status *status);
 #define ADMIN_MOVES_MISSING_TEXT                                                                   \
-    "shard 0 (which keeps the cluster map) has no leader, so newer orders may be missing from "    \
-    "the map; "                                                                                    \
-    "`torc-admin status` says what is wrong"
+    admin_text("shard 0 (which keeps the cluster map) has no leader, so newer orders may be "      \
+               "missing from the map; %s says what is wrong",                                      \
+               ADMIN_COMMAND("status"))                                                            \
+        .text
 
-enum { ADMIN_REASONS_MAX = 8, ADMIN_REASON_SIZE = 512 };
+enum { ADMIN_REASONS_MAX = 8, ADMIN_REASON_SIZE = 2048 };
 
 struct admin_reasons {
     char items[ADMIN_REASONS_MAX][ADMIN_REASON_SIZE];

@@ -126,8 +126,10 @@ static void limits_print(const struct admin_plan *plan, FILE *out)
               "that new keys\nspread over all of them.\n",
               out);
     if (balance->lacks_room)
-        admin_print(out, "WARNING: some vnodes stay, because a disk has too little room for them; "
-                         "`torc-admin node list` shows the free space\n");
+        fprintf(out,
+                "WARNING: some vnodes stay, because a disk has too little room for them; %s shows "
+                "the free space\n",
+                ADMIN_COMMAND("node list"));
 }
 
 static struct admin_text about_duration(uint64_t ms)

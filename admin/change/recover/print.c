@@ -9,16 +9,20 @@
 enum { RANGES_SHOWN_MAX = 48, RANGES_IN_A_LINE = 8 };
 
 #define TIMES_HELP                                                                                 \
-    "A shard's time is 2 s before the last write which its replica knows to be complete, or\n"     \
-    "before its oldest lock. A shard that was idle has an early time, and may have lost "          \
-    "nothing.\n"                                                                                   \
-    "* A later write may be missing although it was acknowledged, or be there although it "        \
-    "failed.\n"                                                                                    \
-    "* A later transaction over several shards may be half applied, in any of its shards.\n"       \
-    "* Routers commit transactions and pipelined commands together. So after the earliest time,\n" \
-    "  such a write may be missing in any shard, also in one that has kept its majority.\n"        \
-    "* `torc-admin explain KEY` names the vnode and the shard of a key. If vnodes were moving\n"   \
-    "  between shards, go by the earliest time.\n"
+    admin_text(                                                                                    \
+        "A shard's time is 2 s before the last write which its replica knows to be complete, or\n" \
+        "before its oldest lock. A shard that was idle has an early time, and may have lost "      \
+        "nothing.\n"                                                                               \
+        "* A later write may be missing although it was acknowledged, or be there although it "    \
+        "failed.\n"                                                                                \
+        "* A later transaction over several shards may be half applied, in any of its shards.\n"   \
+        "* Routers commit transactions and pipelined commands together. So after the earliest "    \
+        "time,\n"                                                                                  \
+        "  such a write may be missing in any shard, also in one that has kept its majority.\n"    \
+        "* %s names the vnode and the shard of a key. If vnodes were moving\n"                     \
+        "  between shards, go by the earliest time.\n",                                            \
+        ADMIN_COMMAND("explain KEY"))                                                              \
+        .text
 
 const char *admin_recover_list(const uint32_t *ids, size_t count, const char *separator,
                                char text[ADMIN_RECOVER_LIST_SIZE])
@@ -93,7 +97,10 @@ void admin_recover_plan_print(const struct admin_recover_plan *plan, FILE *out)
             "whatever the times above say. The report at the end lists them.\n",
             plan->incomplete_count, plan->vnode_count);
     if (has_shard)
-        admin_print(out, "\n" TIMES_HELP "* The report at the end has the final times.\n");
+        fprintf(out,
+                "\n"
+                "%s* The report at the end has the final times.\n",
+                TIMES_HELP);
     fprintf(out, "\nTransactions over several shards wait during the recovery, and a rebalance is "
                  "cancelled.\n");
     if (!plan->is_unfinished)
@@ -141,8 +148,10 @@ static void vnodes_print(const uint32_t *vnodes, size_t count, FILE *out)
             fprintf(out, "-%u", vnodes[at - 1]);
     }
     if (at < count)
-        admin_print(out, "\n  and %zu more: `torc-admin recover --report --json` has all",
-                    count - at);
+        fprintf(out,
+                "\n"
+                "  and %zu more: %s has all",
+                count - at, ADMIN_COMMAND("recover --report --json"));
     fputc('\n', out);
 }
 
@@ -161,7 +170,10 @@ static void times_print(const struct cluster_map_report *report, FILE *out)
     if (date.text[0] != '\0')
         fprintf(out, "\nEvery write that was acknowledged before %s (UTC) is kept%s.", date.text,
                 report->listed_count > 0 ? ",\nexcept in the vnodes below" : "");
-    admin_print(out, "\n" TIMES_HELP);
+    fprintf(out,
+            "\n"
+            "%s",
+            TIMES_HELP);
 }
 
 void admin_recover_report_print(const struct cluster_map *map, FILE *out)
@@ -203,8 +215,10 @@ json_t *admin_recover_report_json(const struct cluster_map *map)
 
 static void access_print(const struct access_record *access, FILE *out)
 {
-    admin_print(out, "* Revoked access keys and old passwords may be back. Check these with\n"
-                     "  `torc-admin access list` and `torc-admin user list`:\n");
+    fprintf(out,
+            "* Revoked access keys and old passwords may be back. Check these with\n"
+            "  %s and %s:\n",
+            ADMIN_COMMAND("access list"), ADMIN_COMMAND("user list"));
     for (size_t i = 0; i < access->key_count; i++)
         fprintf(out, "    key  %s (%s)\n", access->keys[i].name,
                 access_role_name(access->keys[i].role));
@@ -230,17 +244,21 @@ void admin_recover_advice_print(const struct cluster_map *map,
     }
     fprintf(out, "\nThe cluster serves again. What to do now:\n");
     if (places > 0 && !lacks_nodes)
-        admin_print(out, "* Shards lack replicas, and grow back on the surviving nodes where hosts "
-                         "and zones allow.\n  Stop no node meanwhile.\n");
+        fprintf(out, "* Shards lack replicas, and grow back on the surviving nodes where hosts "
+                     "and zones allow.\n  Stop no node meanwhile.\n");
     if (places > 0 && lacks_nodes)
-        admin_print(out,
-                    "* Shards lack replicas, and may have only one. Start new, empty nodes, and "
-                    "run\n  `torc-admin node add ADDRESS` for each. The shards then grow back.\n");
-    admin_print(out, "* Keep the lost nodes off: together they could serve old data. Their disks "
-                     "may have the\n  lost writes, so copy them if you need those. Wipe each disk "
-                     "before its machine\n  joins the network again.\n"
-                     "* Take a backup. `torc-admin status` shows when the cluster is healthy, and\n"
-                     "  `torc-admin recover --report` prints this report again.\n");
+        fprintf(out,
+                "* Shards lack replicas, and may have only one. Start new, empty nodes, and run\n"
+                "  %s for each. The shards then grow back.\n",
+                ADMIN_COMMAND("node add ADDRESS"));
+    fprintf(
+        out,
+        "* Keep the lost nodes off: together they could serve old data. Their disks may have the\n"
+        "  lost writes, so copy them if you need those. Wipe each disk before its machine\n"
+        "  joins the network again.\n"
+        "* Take a backup. %s shows when the cluster is healthy, and\n"
+        "  %s prints this report again.\n",
+        ADMIN_COMMAND("status"), ADMIN_COMMAND("recover --report"));
     fprintf(out,
             "* The next new shard gets the number %u, since lost nodes may have used lower ones.\n",
             map->next_group);

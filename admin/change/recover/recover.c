@@ -95,14 +95,16 @@ static void print_next(const struct command *command, const struct admin_recover
     struct admin_text silence = {""};
     if (command->silence_ms != SILENCE_MS)
         silence = admin_text(" --silence %s", admin_duration_word(command->silence_ms).text);
-    admin_print(stdout,
-                "\nNothing has been changed. To carry this plan out, run\n"
-                "  `torc-admin recover --lost %s%s%s%s --apply %08x`\n",
-                plan->lost_count > 0 ? admin_recover_list(plan->lost, plan->lost_count, ",", lost)
-                                     : command->lost_names.items[0],
-                command->wish.empty_count > 0 ? " --empty " : "",
-                admin_recover_list(command->empty, command->wish.empty_count, ",", empty),
-                silence.text, plan->id);
+    printf("\n"
+           "Nothing has been changed. To carry this plan out, run\n"
+           "  %s\n",
+           ADMIN_COMMAND("recover --lost %s%s%s%s --apply %08x",
+                         plan->lost_count > 0
+                             ? admin_recover_list(plan->lost, plan->lost_count, ",", lost)
+                             : command->lost_names.items[0],
+                         command->wish.empty_count > 0 ? " --empty " : "",
+                         admin_recover_list(command->empty, command->wish.empty_count, ",", empty),
+                         silence.text, plan->id));
 }
 
 /* ---- The plan ---- */
@@ -196,7 +198,7 @@ static int carry_out(struct command *command)
                           "now, add it to --lost, and make a new plan",
                           admin_duration(command->timeout_ms).text, admin_recover_run_text(run));
     if (!is_in_time)
-        admin_print(out, "  the recovery has ended, but %s\n", admin_recover_run_text(run));
+        fprintf(out, "  the recovery has ended, but %s\n", admin_recover_run_text(run));
     fputc('\n', out);
     print_report(admin_recover_run_map(run));
     struct access_record access;
@@ -244,10 +246,12 @@ static int report(const struct command *command)
     const struct admin_view *view = &command->view;
     bool is_unfinished = admin_status_has_unfinished_recovery(&view->status);
     if (view->map.recovery.ended == 0)
-        return admin_fail(
-            "there is no report, since %s",
-            is_unfinished ? "the recovery has not ended; `torc-admin status` says how to finish it"
-                          : "this cluster has had no recovery");
+        return admin_fail("there is no report, since %s",
+                          is_unfinished
+                              ? admin_text("the recovery has not ended; %s says how to finish it",
+                                           ADMIN_COMMAND("status"))
+                                    .text
+                              : "this cluster has had no recovery");
     if (is_unfinished)
         fprintf(stderr,
                 "A later recovery has not ended. This is the report of the one before.\n\n");
@@ -301,8 +305,9 @@ static int check_options(const struct command *command)
         return admin_refuse("--report only prints the last report; give it without --lost, --empty "
                             "and --apply");
     if (!command->reports && command->lost_names.count == 0)
-        return admin_refuse("say which nodes are lost for good, such as --lost 2,3; `torc-admin "
-                            "status` shows those that do not answer");
+        return admin_refuse("say which nodes are lost for good, such as --lost 2,3; %s shows those "
+                            "that do not answer",
+                            ADMIN_COMMAND("status"));
     if (id != NULL &&
         (strlen(id) != PLAN_ID_SIZE || id[strspn(id, "0123456789abcdefABCDEF")] != '\0'))
         return admin_refuse("'%s' is no id of a plan, which has %d hexadecimal digits; the command "

@@ -32,9 +32,8 @@ static int plan_make(const struct admin_routers *routers, const char *name, stru
         plan->instances[plan->count++] = router->instance;
     }
     if (name != NULL && !names_any)
-        return admin_fail("no router is known as '%s': `torc-admin status --verbose` lists their "
-                          "addresses",
-                          name);
+        return admin_fail("no router is known as '%s': %s lists their addresses", name,
+                          ADMIN_COMMAND("status --verbose"));
     if (name != NULL && plan->count == 0)
         return admin_fail("the router '%s' serves, and would be listed again within a second: stop "
                           "it first",
@@ -98,7 +97,7 @@ static int forget(const struct admin_status *status, const char *name)
     static struct plan plan;
     struct admin_routers routers;
     if (status->map == NULL)
-        return admin_fail("no node of a cluster answers: `torc-admin status` says more");
+        return admin_fail("no node of a cluster answers: %s says more", ADMIN_COMMAND("status"));
     plan.count = 0;
     admin_routers_join(status, &routers);
     int code = plan_make(&routers, name, &plan);

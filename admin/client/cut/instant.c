@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "admin/client/cut/survey.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/codec.h"
@@ -176,9 +176,8 @@ static void leader_note(struct admin_instant *instant, const struct cluster_map_
         fail(instant, ADMIN_CUT_FAILED, "shard %u has no leader", group->id);
     } else if (differing != 0) {
         fail(instant, ADMIN_CUT_FAILED,
-             "shard %u has other rows on node %u than on its leader, which `torc-admin verify` "
-             "shows",
-             group->id, differing);
+             "shard %u has other rows on node %u than on its leader, which %s shows", group->id,
+             differing, ADMIN_COMMAND("verify"));
     } else if (leader->commits_long && instant->wish.yields) {
         fail(instant, ADMIN_CUT_LONG_COMMIT, "node %u is committing a long transaction",
              leader->node);

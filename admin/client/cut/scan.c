@@ -1,5 +1,6 @@
 #include "admin/client/cut/scan.h"
 
+#include "admin/cli/command.h"
 #include "admin/client/cut/overlay.h"
 #include "lib/base/assert.h"
 
@@ -132,9 +133,8 @@ static enum admin_step part_continue(struct cut_scan *scan, struct cut_failure *
         part_begin(scan, CUT_KEYS);
     } else if (scan->awaits_rows) {
         return cut_fail(mismatch,
-                        "the rows of shard %u on node %u differ from their checksum; run "
-                        "`torc-admin verify`",
-                        span->shard, scan->reader.node);
+                        "the rows of shard %u on node %u differ from their checksum; run %s",
+                        span->shard, scan->reader.node, ADMIN_COMMAND("verify"));
     } else {
         scan->awaits_rows = true;
         cut_reader_ask_range(&scan->reader, base_builder_bytes(&scan->first), end);

@@ -1,5 +1,6 @@
 #include "admin/client/cut/values.h"
 
+#include "admin/cli/command.h"
 #include "admin/client/cut/unix_time.h"
 #include "ring/token.h"
 
@@ -33,9 +34,8 @@ void cut_values_fini(struct cut_values *values)
 static enum admin_step fail_damaged(const struct cut_values *values)
 {
     return cut_fail(values->reader->failure,
-                    "node %u has a row that is damaged, or lacks pieces of a large value; run "
-                    "`torc-admin verify`",
-                    values->reader->node);
+                    "node %u has a row that is damaged, or lacks pieces of a large value; run %s",
+                    values->reader->node, ADMIN_COMMAND("verify"));
 }
 
 static struct base_bytes name_of(struct base_bytes state_key)

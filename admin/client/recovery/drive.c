@@ -131,7 +131,7 @@ bool admin_recover_drive(struct admin_recover_driver *driver, uint64_t patience_
         bool is_overdue = now_ms - began_ms >= patience_ms;
         if (!is_overdue && step != ADMIN_RECOVER_LOOK && now_ms - reminded_ms >= REMINDER_MS) {
             reminded_ms = now_ms;
-            admin_print(out, "  waiting: %s\n", admin_recover_run_text(driver->run));
+            fprintf(out, "  waiting: %s\n", admin_recover_run_text(driver->run));
         }
         if (driver->letter_count > 0)
             exchange(driver);

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 
@@ -249,16 +249,18 @@ static bool refuse_as_needless(const struct cluster_map *map, struct admin_recov
     while (at < plan->lost_count && cluster_map_find_node(map, plan->lost[at])->lost)
         at++;
     if (at == plan->lost_count && map->recovery.ended > 0)
-        return admin_recover_plan_refuse(plan, ADMIN_RECOVER_ENDED,
-                                         "the recovery has ended, and each shard has a majority. "
-                                         "`torc-admin recover --report` says what may be lost");
+        return admin_recover_plan_refuse(
+            plan, ADMIN_RECOVER_ENDED,
+            "the recovery has ended, and each shard has a majority. %s says what may be lost",
+            ADMIN_COMMAND("recover --report"));
     uint32_t node = at < plan->lost_count ? plan->lost[at] : 0;
     return admin_recover_plan_refuse(
         plan, ADMIN_RECOVER_NOT_NEEDED,
         "each shard has a majority without these nodes, so an ordinary repair will do, and loses "
-        "nothing. `torc-admin replace %u --with MACHINE` puts a new node in the place of node "
-        "%u, and `torc-admin node remove %u --dead` moves its replicas to the other nodes",
-        node, node, node);
+        "nothing. %s puts a new node in the place of node %u, and %s moves its replicas to the "
+        "other nodes",
+        ADMIN_COMMAND("replace %u --with MACHINE", node), node,
+        ADMIN_COMMAND("node remove %u --dead", node));
 }
 
 bool admin_recover_plan_make(const struct admin_recover_survey *survey,

@@ -62,8 +62,8 @@ static bool report(const struct job *job, const char *done, const char *meanwhil
                 admin_access_obstacle(node, job->version));
     }
     if (!all)
-        admin_print(out, "%s `torc-admin access list` shows which nodes have confirmed.\n",
-                    meanwhile);
+        fprintf(out, "%s %s shows which nodes have confirmed.\n", meanwhile,
+                ADMIN_COMMAND("access list"));
     if (admin_is_json)
         admin_json_print(ADMIN_JSON("name", job->key.name, "role", access_role_name(job->key.role),
                                     "public_key", admin_key_text(job->key.key).text, "version",
@@ -223,9 +223,9 @@ static int revoke_key(struct job *job, const char *name)
 {
     const struct access_key *key = access_record_find_key_name(&job->record, name);
     if (key == NULL)
-        return admin_fail("no key has the name '%s'. `torc-admin access list` shows the keys, and "
-                          "whether all nodes have confirmed them",
-                          name);
+        return admin_fail("no key has the name '%s'. %s shows the keys, and whether all nodes have "
+                          "confirmed them",
+                          name, ADMIN_COMMAND("access list"));
     job->key = *key;
     if (!is_agreed(job))
         return 1;

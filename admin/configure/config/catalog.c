@@ -72,7 +72,6 @@ int admin_config_refuse_name(unsigned programs, const char *name)
     }
     if (nearest.name != NULL)
         return admin_refuse("there is no setting '%s'; did you mean %s?", name, nearest.name);
-    return admin_refuse("there is no setting '%s'; `torc-admin config get --all` lists those that "
-                        "can be stored",
-                        name);
+    return admin_refuse("there is no setting '%s'; %s lists those that can be stored", name,
+                        ADMIN_COMMAND("config get --all"));
 }

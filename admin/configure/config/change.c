@@ -101,7 +101,7 @@ static void print_plan(struct run *run)
 static int try_plan(struct run *run)
 {
     if (run->view.status.map == NULL)
-        return admin_fail(ADMIN_NO_MORE_ANSWERS);
+        return admin_fail("%s", ADMIN_NO_MORE_ANSWERS);
     look(run);
     int code = admin_config_plan_check(&run->plan, &run->view.map.config);
     if (code != 0)
@@ -145,10 +145,10 @@ static int await_processes(struct run *run, uint64_t version)
         if (behind == NULL && run->processes.stored.version >= version)
             return 0;
         if (!admin_wait_next(&wait))
-            return admin_fail("the settings are stored, but %s %s has not confirmed them; "
-                              "`torc-admin status` may say why",
-                              behind != NULL ? admin_config_one(behind->program) : "shard",
-                              behind != NULL ? behind->name : "0");
+            return admin_fail(
+                "the settings are stored, but %s %s has not confirmed them; %s may say why",
+                behind != NULL ? admin_config_one(behind->program) : "shard",
+                behind != NULL ? behind->name : "0", ADMIN_COMMAND("status"));
     }
 }
 

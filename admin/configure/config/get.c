@@ -146,8 +146,8 @@ static void print_text(const struct admin_view *view, const struct question *que
     if (json_array_size(rows) > 0)
         print_table(rows);
     else
-        admin_print(stdout, "No setting is stored. `torc-admin config get --all` lists those that "
-                            "can be.\n");
+        printf("No setting is stored. %s lists those that can be.\n",
+               ADMIN_COMMAND("config get --all"));
     if (question->name_count > 0) {
         print_processes(&view->status, rows);
         return;

@@ -41,12 +41,14 @@ static int add_edit(struct admin_config_plan *plan, enum cluster_program program
 
 static int refuse_local(const char *name)
 {
-    return admin_refuse("the cluster does not store %s; set it with torc-setup, or in the settings "
-                        "file of each process%s",
-                        name,
-                        strncmp(name, "http.", strlen("http.")) == 0
-                            ? ". `torc-admin config set metrics=on` turns metrics on everywhere"
-                            : "");
+    return admin_refuse(
+        "the cluster does not store %s; set it with torc-setup, or in the settings "
+        "file of each process%s",
+        name,
+        strncmp(name, "http.", strlen("http.")) == 0
+            ? admin_text(". %s turns metrics on everywhere", ADMIN_COMMAND("config set metrics=on"))
+                  .text
+            : "");
 }
 
 static int refuse_value(struct base_settings *table, size_t i, const char *value)

@@ -1,4 +1,5 @@
 /* Changes the settings in the map, and waits for the shards. */
+#include "admin/cli/command.h"
 #include "admin/cli/wait.h"
 #include "admin/configure/settings/commands.h"
 
@@ -44,9 +45,8 @@ struct admin_outcome admin_settings_send(struct admin_view *view, struct admin_c
             outcome.status = TORC_TIMEOUT;
             ADMIN_STORE(outcome.text,
                         "the map has the change, but shard %u has not confirmed it. The shard "
-                        "takes the change as soon as it has a leader; `torc-admin status` says "
-                        "what is wrong",
-                        group->id);
+                        "takes the change as soon as it has a leader; %s says what is wrong",
+                        group->id, ADMIN_COMMAND("status"));
             return outcome;
         }
     }

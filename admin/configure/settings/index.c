@@ -130,9 +130,10 @@ static int fill_await(struct command *command)
     } while (admin_wait_next(&wait));
     if (!map_has_index(command))
         return admin_fail("another command has removed the index meanwhile");
-    return admin_fail("the cluster has the index, but its fill has not advanced for a minute. A "
-                      "shard continues when it has a leader and its disks have room; `torc-admin "
-                      "status` says what is wrong");
+    return admin_fail(
+        "the cluster has the index, but its fill has not advanced for a minute. A shard continues "
+        "when it has a leader and its disks have room; %s says what is wrong",
+        ADMIN_COMMAND("status"));
 }
 
 static int add(struct command *command)
@@ -141,8 +142,8 @@ static int add(struct command *command)
     bool is_new = !map_has_index(command);
     if (is_new && map->indexes.count == WIRE_INDEXES_MAX)
         return admin_fail("a cluster has at most %d indexes. One index with a shorter prefix can "
-                          "replace several; `torc-admin index list` shows them",
-                          WIRE_INDEXES_MAX);
+                          "replace several; %s shows them",
+                          WIRE_INDEXES_MAX, ADMIN_COMMAND("index list"));
     fprintf(admin_out(), is_new ? "New index: %s.\n" : "The cluster has the index of %s.\n",
             command->text);
     admin_json_plan(admin_index_json(&command->index));
@@ -152,7 +153,8 @@ static int add(struct command *command)
         return 1;
     if (!command->detach)
         return fill_await(command);
-    admin_print(admin_out(), "`torc-admin index list` shows how far the shards have filled it.\n");
+    fprintf(admin_out(), "%s shows how far the shards have filled it.\n",
+            ADMIN_COMMAND("index list"));
     return 0;
 }
 
@@ -197,9 +199,8 @@ int admin_index_add_main(int argc, char **argv)
 static int remove_index(struct command *command)
 {
     if (!map_has_index(command))
-        return admin_fail(
-            "the cluster has no index of %s; `torc-admin index list` shows its indexes",
-            command->text);
+        return admin_fail("the cluster has no index of %s; %s shows its indexes", command->text,
+                          ADMIN_COMMAND("index list"));
     admin_json_plan(admin_index_json(&command->index));
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
                "Scans that need the index of %s will read all keys again.", command->text);
@@ -242,7 +243,7 @@ static int list(struct admin_view *view, char **, bool json)
         return json_print(&view->status);
     admin_indexes_of(&view->status, &indexes);
     if (indexes.definitions.count == 0)
-        admin_print(stdout, "The cluster has no index. `torc-admin index add PREFIX` adds one.\n");
+        printf("The cluster has no index. %s adds one.\n", ADMIN_COMMAND("index add PREFIX"));
     for (uint32_t i = 0; i < indexes.definitions.count; i++) {
         printf("%s: ", admin_index_text(&indexes.definitions.list[i]).text);
         if (admin_index_is_ready(&indexes, i))

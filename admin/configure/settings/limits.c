@@ -91,8 +91,9 @@ static int long_keys_refuse(struct admin_view *view, uint32_t size_max)
     admin_view_refresh(view);
     /* A key may have moved to a shard that had been read already. */
     if (code == 0 && (age == 0 || age != ring_age(&view->map)))
-        return admin_fail("key_size_max cannot be lowered while vnodes move. Try again when "
-                          "`torc-admin status` shows no moves");
+        return admin_fail(
+            "key_size_max cannot be lowered while vnodes move. Try again when %s shows no moves",
+            ADMIN_COMMAND("status"));
     return code;
 }
 

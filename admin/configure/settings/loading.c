@@ -19,21 +19,20 @@ int admin_loading_set(struct admin_view *view, const char *source, bool begins)
 int admin_loading_refuse(const char *source, const char *undone)
 {
     if (strcmp(source, WIRE_SUPERSEDED_SOURCE) == 0)
-        return admin_fail(CLUSTER_SUPERSEDED_TEXT
-                          ", so nothing was %s. `torc-admin status` says what to do",
-                          undone);
+        return admin_fail(CLUSTER_SUPERSEDED_TEXT ", so nothing was %s. %s says what to do", undone,
+                          ADMIN_COMMAND("status"));
     if (strcmp(source, CLUSTER_STANDBY_SOURCE) == 0)
         return admin_fail("the cluster is a standby, so nothing was %s. Give the profile of the "
                           "site that takes writes: the standby then gets the change too",
                           undone);
     if (admin_mark_is_of_follower(source))
-        return admin_fail("the cluster follows %s, so nothing was %s. End that with `torc-admin "
-                          "import --finish`, or give it up with `torc-admin loading end`",
-                          source, undone);
+        return admin_fail(
+            "the cluster follows %s, so nothing was %s. End that with %s, or give it up with %s",
+            source, undone, ADMIN_COMMAND("import --finish"), ADMIN_COMMAND("loading end"));
     const struct admin_mark_words words = admin_mark_words(source);
     return admin_fail("the %s of %s has not ended, so nothing was %s. Finish it with the same %s, "
-                      "or give it up with `torc-admin loading end`",
-                      words.command, source, undone, words.input);
+                      "or give it up with %s",
+                      words.command, source, undone, words.input, ADMIN_COMMAND("loading end"));
 }
 
 static int end(struct admin_view *view)

@@ -42,11 +42,11 @@ static void usage_print(const json_t *usage)
     if (number_of(usage, "missing_shards") > 0)
         printf("These sums lack %s: a shard needs a leader, feature level %d, and time to count.\n",
                admin_counted(number_of(usage, "missing_shards"), "shard").text, CLUSTER_LEVEL_SAFE);
-    admin_print(
-        stdout, "\n%s",
-        used.row_count > 0
-            ? ""
-            : "No stored user has a connection. `torc-admin user list` shows those users.\n");
+    printf("\n%s", used.row_count > 0
+                       ? ""
+                       : admin_text("No stored user has a connection. %s shows those users.\n",
+                                    ADMIN_COMMAND("user list"))
+                             .text);
     admin_table_print(&used, stdout);
     if (admin_json_get_truth(usage, "users_left_out"))
         puts("Routers have left out the users that use least. Their metrics have all.");
@@ -105,14 +105,14 @@ static void unused_warn(const struct admin_view *view, uint8_t database, bool is
 {
     const uint64_t count = selectable_count(&view->status);
     if (database >= count)
-        admin_print(stderr,
-                    "warning: Clients cannot SELECT database %u, since the routers have %s. "
-                    "`torc-admin config set databases=%u` adds it.\n",
-                    database, admin_counted(count, "database").text, database + 1U);
+        fprintf(
+            stderr,
+            "warning: Clients cannot SELECT database %u, since the routers have %s. %s adds it.\n",
+            database, admin_counted(count, "database").text,
+            ADMIN_COMMAND("config set databases=%u", database + 1U));
     else if (is_empty)
-        admin_print(stderr,
-                    "warning: Database %u has no keys. `torc-admin usage` shows those in use.\n",
-                    database);
+        fprintf(stderr, "warning: Database %u has no keys. %s shows those in use.\n", database,
+                ADMIN_COMMAND("usage"));
 }
 
 static int quota_set(struct admin_view *view, uint8_t database, uint64_t bytes)

@@ -53,9 +53,9 @@ static int set_plan(struct admin_users *users, void *context)
         return admin_fail("that user exists already, so nothing was changed; leave --new out");
     /* Such rules were probably meant for another user, which would keep its rights or its password. */
     if (setting->is_new && !setting->must_be_new && !is_usable(setting))
-        return admin_fail("there is no such user, so nothing was changed; `torc-admin user list` "
-                          "shows the names. A new user needs `on`, a password and a command, or "
-                          "else --new");
+        return admin_fail("there is no such user, so nothing was changed; %s shows the names. A "
+                          "new user needs `on`, a password and a command, or else --new",
+                          ADMIN_COMMAND("user list"));
     admin_users_set(users, setting->name, base_builder_bytes(&setting->text));
     admin_users_warn(users);
     return admin_agree("Change the user?") ? 0 : 1;
@@ -73,10 +73,10 @@ static int password_add(struct setting *setting, const char *path)
     if (text->size == 0 || memchr(text->data, '\n', text->size) != NULL)
         return admin_refuse("%s must have one line, the password", path);
     if (isblank(text->data[0]) || isblank(text->data[text->size - 1]))
-        admin_print(stderr,
-                    "warning: the password in %s begins or ends with a blank. Clients must send "
-                    "that too.\n",
-                    path);
+        fprintf(stderr,
+                "warning: the password in %s begins or ends with a blank. Clients must send "
+                "that too.\n",
+                path);
     base_builder_text(&setting->password, ">");
     base_builder_append(&setting->password, base_builder_bytes(text));
     setting->rules[setting->rule_count++] = base_bytes_text("resetpass");
@@ -173,8 +173,8 @@ static int delete_plan(struct admin_users *users, void *context)
     deletion->existed = admin_users_text(users, deletion->name).size > 0;
     /* After a misspelt name, the operator must not believe that the user is gone. */
     if (!deletion->existed && !deletion->may_be_absent)
-        return admin_fail("there is no such user, so nothing was deleted; `torc-admin user list` "
-                          "shows the names");
+        return admin_fail("there is no such user, so nothing was deleted; %s shows the names",
+                          ADMIN_COMMAND("user list"));
     admin_users_delete(users, deletion->name);
     admin_users_warn(users);
     return admin_agree("Delete the user?") ? 0 : 1;
@@ -208,8 +208,8 @@ int admin_user_delete_main(int argc, char **argv)
     if (acl_name_flaw(deletion.name) != NULL)
         return admin_refuse("%s", acl_name_flaw(deletion.name));
     if (acl_name_is_default(deletion.name))
-        return admin_refuse("the user default cannot be deleted; `torc-admin user set default off` "
-                            "lets nobody log in as it");
+        return admin_refuse("the user default cannot be deleted; %s lets nobody log in as it",
+                            ADMIN_COMMAND("user set default off"));
     code = admin_users_open(&users, &line.where);
     if (code == 0)
         code = admin_users_change(&users, delete_plan, &deletion);

@@ -150,7 +150,8 @@ int admin_users_change(struct admin_users *users, admin_users_plan *plan, void *
         /* Rules that are applied twice may add a selector. */
         if (outcome.status == TORC_STALE && outcome.is_repeated)
             return admin_fail("another command has changed the users at the same time, and this "
-                              "change may have been made before it; see `torc-admin user list`");
+                              "change may have been made before it; see %s",
+                              ADMIN_COMMAND("user list"));
         if (outcome.status != TORC_STALE || !admin_wait_next(&wait))
             return admin_outcome_check(outcome);
     } while (admin_access_read_or_fail(users->map, &users->record) == 0);
@@ -177,8 +178,8 @@ int admin_users_file(const char *path, size_t size_max, enum base_text_kind kind
     if (code != 0)
         return code;
     if (kind == BASE_TEXT_VALUES && base_text_has_mark(base_builder_bytes(out)))
-        admin_print(stderr, "warning: %s has a byte order mark. Clients must not send the mark.\n",
-                    path);
+        fprintf(stderr, "warning: %s has a byte order mark. Clients must not send the mark.\n",
+                path);
     const char *flaw = base_text_read(base_builder_bytes(out), kind, out->data, &out->size);
     return flaw == NULL ? 0 : admin_refuse("%s: %s", path, flaw);
 }

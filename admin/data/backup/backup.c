@@ -200,9 +200,8 @@ static int make(struct backup *backup)
             return code;
         busy_tries += backup->is_busy;
         if (tries - busy_tries == TRIES_MAX || busy_tries == BUSY_TRIES_MAX)
-            return admin_fail(
-                "no backup was made in %d tries: %s. `torc-admin status` may say more", tries,
-                backup->failure);
+            return admin_fail("no backup was made in %d tries: %s. %s may say more", tries,
+                              backup->failure, ADMIN_COMMAND("status"));
         if (!backup->is_busy || busy_tries == 1)
             fprintf(stderr, "beginning again: %s\n", backup->failure);
         admin_wait_delay(RETRY_PAUSE_MS);

@@ -166,9 +166,9 @@ static int check_swaps(struct missing *run)
 {
     const struct admin_missing_wish *wish = run->wish;
     if (!last_swap_find(run->view, &run->swapped_ms))
-        return admin_fail("shard %u has no leader that answers, so nothing was restored. "
-                          "`torc-admin status` may say more",
-                          run->view->map.owners[0]);
+        return admin_fail(
+            "shard %u has no leader that answers, so nothing was restored. %s may say more",
+            run->view->map.owners[0], ADMIN_COMMAND("status"));
     if (wish->into != ADMIN_NO_DATABASE || strcmp(run->cluster, wish->manifest->cluster) != 0 ||
         run->swapped_ms == 0 || run->swapped_ms < wish->taken_ms)
         return 0;
@@ -199,13 +199,11 @@ static void quotas_describe(const struct missing *run, FILE *out)
         const uint64_t quota = run->view->map.quotas.bytes[i];
         if (quota != 0 && run->selected_bytes[i] > 0 &&
             used.bytes[i] + run->selected_bytes[i] >= quota)
-            admin_print(
-                out,
-                "Database %u has %s, and gets up to %s. The restore ignores its quota of %s, but "
-                "beyond that its clients cannot add data. `torc-admin quota set %u SIZE` raises "
-                "the quota.\n",
-                i, admin_bytes(used.bytes[i]).text, admin_bytes(run->selected_bytes[i]).text,
-                admin_bytes(quota).text, i);
+            fprintf(out,
+                    "Database %u has %s, and gets up to %s. The restore ignores its quota of %s, "
+                    "but beyond that its clients cannot add data. %s raises the quota.\n",
+                    i, admin_bytes(used.bytes[i]).text, admin_bytes(run->selected_bytes[i]).text,
+                    admin_bytes(quota).text, ADMIN_COMMAND("quota set %u SIZE", i));
     }
 }
 
@@ -311,7 +309,7 @@ static bool fill(struct missing *run)
 static void count_print(uint64_t count, const char *text)
 {
     if (count > 0)
-        admin_print(stdout, "%12s %s\n", admin_count(count).text, text);
+        printf("%12s %s\n", admin_count(count).text, text);
 }
 
 static void differences_print(const struct admin_ledger *ledger, FILE *out)
@@ -347,8 +345,10 @@ static void report_text(const struct missing *run)
     count_print(counts[ADMIN_FATE_EXPIRED],
                 run->wish->shift_ms > 0 ? "expired"
                                         : "expired; --shift-expiries would bring them back");
-    count_print(counts[ADMIN_FATE_TOO_LARGE],
-                "NOT restored: too large for a transaction, or for `torc-admin limits`");
+    count_print(
+        counts[ADMIN_FATE_TOO_LARGE],
+        admin_text("NOT restored: too large for a transaction, or for %s", ADMIN_COMMAND("limits"))
+            .text);
     count_print(counts[ADMIN_FATE_BUSY],
                 "NOT restored: their transactions were aborted; try again");
     count_print(unsettled_count(run), "NOT reached");

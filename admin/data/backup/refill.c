@@ -140,11 +140,12 @@ static bool fail(const struct call *call)
 {
     const char *text = torc_reply_text(call->reply);
     return admin_fail_false(
-        "the cluster takes no more keys: %s%s. `torc-admin status` may say more",
+        "the cluster takes no more keys: %s%s. %s may say more",
         text[0] != '\0' ? text : torc_status_text(torc_reply_status(call->reply)),
         torc_reply_outcome(call->reply) == TORC_OUTCOME_UNKNOWN
             ? ". The keys of the last requests may have been restored, and are not counted"
-            : "");
+            : "",
+        ADMIN_COMMAND("status"));
 }
 
 static struct wire_op write_of(const struct admin_record *record, bool replaces)

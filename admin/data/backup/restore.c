@@ -80,13 +80,13 @@ static int check_limits(const struct restore *restore)
     const uint64_t value_limit =
         base_max(value_size, base_max(here->value_size_max, source->value_size_max));
     return admin_refuse(
-        "the backup has a key of %zu bytes and %s %zu, and the cluster's limits are %u and %u, "
-        "so nothing was restored. Run %s`torc-admin limits --key-size-max %s --value-size-max %s`, "
-        "and restore again",
+        "the backup has a key of %zu bytes and %s %zu, and the cluster's limits are %u and %u, so "
+        "nothing was restored. Run %s%s, and restore again",
         key_size, is_element ? "an element of about" : "a value of",
         is_element ? restore->page_size_max : value_size, here->key_size_max, here->value_size_max,
-        restore->resumes ? "`torc-admin loading end` and " : "", admin_size_word(key_limit).text,
-        admin_size_word(value_limit).text);
+        restore->resumes ? admin_text("%s and ", ADMIN_COMMAND("loading end")).text : "",
+        ADMIN_COMMAND("limits --key-size-max %s --value-size-max %s",
+                      admin_size_word(key_limit).text, admin_size_word(value_limit).text));
 }
 
 static bool sets_users(const struct restore *restore)
@@ -270,8 +270,9 @@ static int fill(struct restore *restore)
                           "clients, and run it again",
                           admin_count(count).text);
     if (mark(restore, false) != 0)
-        return admin_fail("all keys are restored, but clients may still get LOADING; `torc-admin "
-                          "loading end` opens the cluster");
+        return admin_fail(
+            "all keys are restored, but clients may still get LOADING; %s opens the cluster",
+            ADMIN_COMMAND("loading end"));
     if (admin_is_json)
         admin_json_print(result_json(restore, count));
     else

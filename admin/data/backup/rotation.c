@@ -349,9 +349,8 @@ static void history_explain(const char *dir)
     bool has_point = false;
     if (objects != NULL &&
         admin_objects_list(objects, query, point_take, &has_point) == ADMIN_OBJECTS_OK && has_point)
-        admin_refuse("%s is the archive of a history. `torc-admin history extract` makes a backup "
-                     "from it, and `torc-admin history check` checks it",
-                     dir);
+        admin_refuse("%s is the archive of a history. %s makes a backup from it, and %s checks it",
+                     dir, ADMIN_COMMAND("history extract"), ADMIN_COMMAND("history check"));
     admin_objects_close(objects);
 }
 

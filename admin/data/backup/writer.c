@@ -64,7 +64,8 @@ void admin_writer_free(struct admin_writer *writer)
 static void fail(struct admin_writer *writer, const char *reason)
 {
     if (!writer->has_failed)
-        admin_fail("the cluster takes no more keys: %s; `torc-admin status` may say more", reason);
+        admin_fail("the cluster takes no more keys: %s; %s may say more", reason,
+                   ADMIN_COMMAND("status"));
     writer->has_failed = true;
 }
 
@@ -234,7 +235,7 @@ bool admin_writer_count(struct admin_writer *writer, uint64_t *ret_count)
         return false;
     enum torc_status status = libtorc_count_all_databases(writer->torc, &options, ret_count);
     if (status != TORC_OK)
-        admin_fail("the cluster's keys cannot be counted: %s; `torc-admin status` may say more",
-                   torc_status_text(status));
+        admin_fail("the cluster's keys cannot be counted: %s; %s may say more",
+                   torc_status_text(status), ADMIN_COMMAND("status"));
     return status == TORC_OK;
 }

@@ -12,12 +12,12 @@
 enum { HASH_SIZE = 8, DATABASES_DEFAULT = 16 };
 
 static const struct {
-    const char *code, *text, *advice;
+    const char *code, *text, *advice, *raising_command;
 } lacks[RDB_LACK_COUNT] = {
-    [RDB_LACK_KEY_SIZE] = {"key_size", "keys with a name above the limit",
-                           "`torc-admin limits --key-size-max SIZE` raises it"},
-    [RDB_LACK_VALUE_SIZE] = {"value_size", "keys with a string or an element above the limit",
-                             "`torc-admin limits --value-size-max SIZE` raises it"},
+    [RDB_LACK_KEY_SIZE] = {"key_size", "keys with a name above the limit", NULL,
+                           "limits --key-size-max SIZE"},
+    [RDB_LACK_VALUE_SIZE] = {"value_size", "keys with a string or an element above the limit", NULL,
+                             "limits --value-size-max SIZE"},
     [RDB_LACK_DATABASE] = {"database", "keys in a database above 255", "MOVE them to a lower one"},
     [RDB_LACK_ARRAY] = {"array", "arrays", NULL},
     [RDB_LACK_MODULE_VALUE] = {"module_value", "keys with a module's type",
@@ -237,8 +237,10 @@ static void lack_print(const struct admin_holdings *holdings, enum rdb_lack lack
     if ((lack == RDB_LACK_KEY_SIZE && holdings->key_size_max >= CLUSTER_KEY_LIMIT_MAX) ||
         (lack == RDB_LACK_VALUE_SIZE && holdings->value_size_max >= CLUSTER_VALUE_LIMIT_MAX))
         fputs("    hint: the limit is at its maximum; --exclude PATTERN leaves keys out\n", out);
+    else if (lacks[lack].raising_command != NULL)
+        fprintf(out, "    hint: %s raises it\n", ADMIN_COMMAND("%s", lacks[lack].raising_command));
     else if (lacks[lack].advice != NULL)
-        admin_print(out, "    hint: %s\n", lacks[lack].advice);
+        fprintf(out, "    hint: %s\n", lacks[lack].advice);
 }
 
 void admin_holdings_print(const struct admin_holdings *holdings, FILE *out)

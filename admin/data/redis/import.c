@@ -317,9 +317,11 @@ static int server_check(const struct import *import, enum admin_import_stage sta
     return admin_fail(
         "%s. %s run this command again, or add --trial to accept a copy that lacks writes", doubt,
         admin_mark_is_of_snapshot(mark) ? "The cluster stays closed. Stop the writers and"
-        : mark[0] == '\0'               ? "Nothing was imported. Stop the writers and"
-                          : "The cluster stays closed. Stop the writers, open it with `torc-admin "
-                            "loading end`, and");
+        : mark[0] == '\0'
+            ? "Nothing was imported. Stop the writers and"
+            : admin_text("The cluster stays closed. Stop the writers, open it with %s, and",
+                         ADMIN_COMMAND("loading end"))
+                  .text);
 }
 
 /* Names the mark and the harms, and asks. */
@@ -372,8 +374,9 @@ static int fill(struct import *import, uint64_t *count)
     if (server_check(import, ADMIN_IMPORT_AFTER_KEYS) != 0)
         return 1;
     if (admin_loading_set(import->wish->view, import->source, false /* begins */) != 0)
-        return admin_fail("all keys are imported, but clients may still get LOADING; `torc-admin "
-                          "loading end` opens the cluster");
+        return admin_fail(
+            "all keys are imported, but clients may still get LOADING; %s opens the cluster",
+            ADMIN_COMMAND("loading end"));
     if (!admin_is_json)
         printf("Imported. The cluster has %s keys%s.\n", admin_count(*count).text,
                *count < holdings->keys ? "; the others have expired" : "");

@@ -24,9 +24,8 @@ bool admin_rdb_open(struct admin_rdb *rdb, const char *path)
     if (rdb->fd < 0 || fstat(rdb->fd, &facts) != 0) {
         admin_fail("%s cannot be read: %s", path, strerror(errno));
     } else if (S_ISDIR(facts.st_mode)) {
-        admin_fail("%s is a directory; name RDB files, such as dump.rdb. `torc-admin restore` "
-                   "takes a backup of torc",
-                   path);
+        admin_fail("%s is a directory; name RDB files, such as dump.rdb. %s takes a backup of torc",
+                   path, ADMIN_COMMAND("restore"));
     } else if (!S_ISREG(facts.st_mode)) {
         admin_fail("%s is no regular file, and cannot be read twice; save its bytes to a file",
                    path);

@@ -42,8 +42,8 @@ static struct torc *handle_open(const struct admin_load_target *target)
     struct torc *torc;
     if (torc_open(&options, admin_why, &torc) == TORC_OK)
         return torc;
-    admin_fail("the cluster cannot be reached: %s; `torc-admin dev ps` shows which processes run",
-               admin_why);
+    admin_fail("the cluster cannot be reached: %s; %s shows which processes run", admin_why,
+               ADMIN_COMMAND("dev ps"));
     return NULL;
 }
 
@@ -145,10 +145,11 @@ static bool load_step(struct loader *loader)
         return false;
     if (admin_now_ms() - loader->progress_ms <= NO_PROGRESS_MS_MAX)
         return true;
-    return admin_fail_false("loading: nothing was acknowledged for %d s, %" PRIu64
-                            " of %zu keys are loaded; `torc-admin dev status` shows what is wrong, "
-                            "and the next `torc-admin dev up` continues loading",
-                            NO_PROGRESS_MS_MAX / 1000, loader->done, loader->dataset->count);
+    return admin_fail_false(
+        "loading: nothing was acknowledged for %d s, %" PRIu64
+        " of %zu keys are loaded; %s shows what is wrong, and the next %s continues loading",
+        NO_PROGRESS_MS_MAX / 1000, loader->done, loader->dataset->count,
+        ADMIN_COMMAND("dev status"), ADMIN_COMMAND("dev up"));
 }
 
 static bool load_all(struct loader *loader, struct admin_progress *progress)
@@ -182,9 +183,8 @@ int admin_load_run(const struct admin_load_target *target, const struct admin_da
     torc_request_free(loader.request);
     if (good && loader.done < dataset->count)
         return admin_fail("loading was interrupted after %" PRIu64
-                          " keys; `torc-admin dev up` again, with the same "
-                          "--load if any, resumes it",
-                          loader.done);
+                          " keys; %s again, with the same --load if any, resumes it",
+                          loader.done, ADMIN_COMMAND("dev up"));
     if (!good)
         return 1;
     ret_result->elapsed_ms = admin_now_ms() - progress.start_ms;
@@ -199,9 +199,8 @@ static int keys_count(struct torc *torc, uint64_t *ret_count)
     enum torc_status status = torc_count(torc, NULL, ret_count);
     if (status == TORC_OK)
         return 0;
-    return admin_fail(
-        "the keys could not be counted: %s; `torc-admin dev status` shows what is wrong",
-        torc_status_text(status));
+    return admin_fail("the keys could not be counted: %s; %s shows what is wrong",
+                      torc_status_text(status), ADMIN_COMMAND("dev status"));
 }
 
 int admin_load_count(const struct admin_load_target *target, uint64_t *ret_count)

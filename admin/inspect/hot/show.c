@@ -112,8 +112,8 @@ static void missing_print(const json_t *missing)
         struct admin_text name = {"the node"};
         if (admin_json_get_number(node, "node") != 0)
             name = admin_text("node %lld", admin_json_get_number(node, "node"));
-        admin_print(stderr, "%s at %s %s, so its operations are missing\n", name.text,
-                    admin_json_get_text(node, "address"), admin_json_get_text(node, "why"));
+        fprintf(stderr, "%s at %s %s, so its operations are missing\n", name.text,
+                admin_json_get_text(node, "address"), admin_json_get_text(node, "why"));
     }
 }
 

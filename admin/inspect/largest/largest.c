@@ -52,7 +52,7 @@ static bool page_read(struct survey *survey, struct admin_key_page *page)
     const char *problem = admin_key_page_next(page, survey->caller, &survey->view.status);
     *failures = problem == NULL ? 0 : *failures + 1;
     if (*failures == FAILURES_MAX) {
-        admin_print(stderr, "Keys of shard %u are missing: %s\n", page->shard, problem);
+        fprintf(stderr, "Keys of shard %u are missing: %s\n", page->shard, problem);
         survey->has_failed = true;
     } else if (problem != NULL) {
         admin_wait_delay(RETRY_PAUSE_MS);

@@ -112,7 +112,6 @@ static void print_disks(const struct admin_view *view, const struct admin_foreca
 static void print_waits(const struct admin_forecast *forecast)
 {
     struct admin_table table = admin_table(">shard\t>node\twhy");
-    table.has_messages = true;
     for (size_t i = 0; i < forecast->replica_count; i++) {
         const struct admin_forecast_replica *replica = &forecast->replicas[i];
         if (replica->to == 0)

@@ -155,8 +155,7 @@ static void summary_print(const struct report *report, const char *path)
     printf("Wrote %s: the status, the settings, and the events and metrics of %zu of %zu nodes.\n",
            path, report->status.count - count, report->status.count);
     for (size_t i = 0; i < count; i++)
-        admin_print(stdout, "  missing: %s\n",
-                    json_string_value(json_array_get(report->missing, i)));
+        printf("  missing: %s\n", json_string_value(json_array_get(report->missing, i)));
     printf("It has no secrets, and no names or values of keys. It has the names and addresses of\n"
            "machines and clients, and the names of users and access keys.\n");
     if (json_array_size(report->logs) == 0)

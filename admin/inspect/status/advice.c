@@ -70,9 +70,9 @@ struct admin_text admin_advice_start(const char *address)
     struct admin_pod pod;
     const size_t process = admin_advice_dev_process(address);
     if (is_dev_router(address))
-        return admin_text("run `torc-admin dev restart r1`");
+        return admin_text("run %s", ADMIN_COMMAND("dev restart r1"));
     if (process != 0)
-        return admin_text("run `torc-admin dev restart s%zu`", process);
+        return admin_text("run %s", ADMIN_COMMAND("dev restart s%zu", process));
     if (admin_names_pod(address, &pod))
         return admin_text("run `kubectl describe pod %s --namespace %s`", pod.name, pod.namespace);
     if (is_in_pods(&pod))
@@ -86,7 +86,7 @@ struct admin_text admin_advice_start_router(const struct admin_machines *machine
 {
     struct admin_pod pod;
     if (advised.dev)
-        return admin_text("start a router with `torc-admin dev restart r1`");
+        return admin_text("start a router with %s", ADMIN_COMMAND("dev restart r1"));
     if (is_in_pods(&pod))
         return admin_text("look at the routers' pods with " LIST_PODS, pod.namespace);
     const struct admin_text host =
@@ -99,9 +99,10 @@ struct admin_text admin_advice_start_router(const struct admin_machines *machine
 /* Without a name the command would forget all routers that are down. */
 struct admin_text admin_advice_forget(const struct admin_router *router)
 {
-    return admin_text("run `torc-admin router forget %s`",
-                      admin_names_is_plain(router->address) ? router->address
-                                                            : admin_router_instance(router).text);
+    return admin_text("run %s",
+                      ADMIN_COMMAND("router forget %s", admin_names_is_plain(router->address)
+                                                            ? router->address
+                                                            : admin_router_instance(router).text));
 }
 
 /* Lists the machines with routers that have nodes too, or those that have none. False: they cannot all be named. */
@@ -138,9 +139,9 @@ struct admin_text admin_advice_renew(const struct admin_machines *machines)
             "put a new certificate into the routers' Secret (docs/run/kubernetes.md)");
     if (admin_keys_profile() == NULL || !hosts_write(machines, true /* with_nodes */, hosts[0]) ||
         !hosts_write(machines, false /* with_nodes */, hosts[1]))
-        return admin_text(
-            "run `torc-admin cluster cert`, and give the new invite to torc-setup on each machine");
-    struct admin_text text = admin_text("run `torc-admin cluster cert`");
+        return admin_text("run %s, and give the new invite to torc-setup on each machine",
+                          ADMIN_COMMAND("cluster cert"));
+    struct admin_text text = admin_text("run %s", ADMIN_COMMAND("cluster cert"));
     /* The full invite has the cluster key, which a machine without nodes must never get. */
     for (size_t i = 0; i < 2; i++) {
         if (hosts[i][0] != '\0')
@@ -151,10 +152,10 @@ struct admin_text admin_advice_renew(const struct admin_machines *machines)
     return text;
 }
 
-/* admin_print adds no option to `init`, whose --nodes has another form. */
+/* admin_command adds no option to `init`, whose --nodes has another form. */
 struct admin_text admin_advice_init(void)
 {
     if (admin_keys_profile() == NULL)
-        return admin_text("run `torc-admin init`");
-    return admin_text("run `torc-admin init --profile %s`", profile_word().text);
+        return admin_text("run %s", ADMIN_COMMAND("init"));
+    return admin_text("run %s", ADMIN_COMMAND("init --profile %s", profile_word().text));
 }

@@ -46,7 +46,7 @@ void admin_balancer_print(const struct admin_status *status, FILE *out)
 {
     struct admin_text text = admin_balancer_text(status);
     if (text.text[0] != '\0')
-        admin_print(out, "%s\n", text.text);
+        fprintf(out, "%s\n", text.text);
 }
 
 static json_t *recommendation_json(const struct admin_balancer_report *told)

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "lib/base/assert.h"
 #include "lib/monitor/failures.h"
 
@@ -92,18 +92,21 @@ static struct admin_text commands_text(const struct sum *sum)
                       admin_duration(sum->seconds * UINT64_C(1000)).text);
 }
 
-static const char *timeouts_advice(const struct shard *shard, const struct admin_health *health)
+static struct admin_text timeouts_advice(const struct shard *shard,
+                                         const struct admin_health *health)
 {
-    const char *advice = "no cause is known. `SLOWLOG GET 10 WITHCAUSES` on that router says what "
-                         "the commands waited for";
+    struct admin_text advice =
+        admin_text("no cause is known. `SLOWLOG GET 10 WITHCAUSES` on that router says what "
+                   "the commands waited for");
     for (const struct admin_problem *at = health->problems; at < health->problems + health->count;
          at++) {
         if (at->code == ADMIN_LINK_DOWN || at->code == ADMIN_ROUTER_LINK_DOWN)
-            return "a broken link is the likely cause, so repair that first";
+            return admin_text("a broken link is the likely cause, so repair that first");
         if (at->code == ADMIN_NODE_SLOW && at->node == shard->leader_node)
-            return "its slow leader is the likely cause, so repair or drain that node";
+            return admin_text("its slow leader is the likely cause, so repair or drain that node");
         if (at->code == ADMIN_TRANSACTION_OLD && at->group == shard->id)
-            advice = "locked keys are the likely cause, and `torc-admin txn list` shows them";
+            advice = admin_text("locked keys are the likely cause, and %s shows them",
+                                ADMIN_COMMAND("txn list"));
     }
     return advice;
 }
@@ -129,15 +132,15 @@ static void shard_judge(const struct shard *shard, struct admin_health *health)
             "commands on shard %u, which node %u leads, keep timing out in %s (%s): " ADMIN_ADVICE
             "%s",
             shard->id, shard->leader_node, routers_text(sum).text, commands_text(sum).text,
-            timeouts_advice(shard, health));
+            timeouts_advice(shard, health).text);
     about.code = ADMIN_GROUP_OVERLOADED;
     sum = &shard->sums[MONITOR_FAILURE_OVERLOAD];
     if (sum->routers > 0)
         admin_health_add(
             health, about,
             "shard %u is so overloaded that commands keep failing in %s (%s): " ADMIN_ADVICE
-            "send less, or add machines. `torc-admin hot` shows the busiest keys",
-            shard->id, routers_text(sum).text, commands_text(sum).text);
+            "send less, or add machines. %s shows the busiest keys",
+            shard->id, routers_text(sum).text, commands_text(sum).text, ADMIN_COMMAND("hot"));
 }
 
 /* A node that is down, or has only just started, explains why the router does not reach it. */

@@ -100,7 +100,10 @@ static void replica_trouble_judge(const struct admin_node_report *report,
     struct admin_about about = of_replica(trouble.code, report->node, replica->group);
     struct admin_text advice = admin_text("%s", trouble.has_advice ? ADMIN_ADVICE : "");
     if (replica->lost && !trouble.has_advice)
-        advice = admin_text("; " ADMIN_ADVICE BASE_ADVICE_REPLICA, replica->group, report->node);
+        advice = admin_text("; " ADMIN_ADVICE
+                            "%s gives it a replacement now, or its node does within 15 seconds "
+                            "unless replace_after is 0 (see docs/run/repair.md)",
+                            ADMIN_COMMAND("replica replace %u %u", replica->group, report->node));
     about.is_outage = is_outage;
     admin_health_add(health, about, "node %u, shard %u: %s%s", report->node, replica->group,
                      replica->trouble, advice.text);
@@ -157,8 +160,9 @@ static struct admin_text no_majority_help(const struct admin_status *status)
             admin_text_add(&lost, "%s%u", count == 1 ? "" : ",", node->id);
     }
     return admin_text("No node can be replaced without a majority. If the data of the missing "
-                      "nodes is gone, `torc-admin recover --lost %.200s` prints a plan",
-                      count == 0 || count > LOST_NAMED_MAX ? "NODES" : lost.text);
+                      "nodes is gone, %s prints a plan",
+                      ADMIN_COMMAND("recover --lost %.200s",
+                                    count == 0 || count > LOST_NAMED_MAX ? "NODES" : lost.text));
 }
 
 /* Returns a node whose replica follows this member of the group, or 0. */
@@ -184,9 +188,9 @@ static bool hidden_leader_judge(const struct admin_status *status,
         admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, group->id)),
                          "shard %u has no leader that answers this machine, but node %u still "
                          "follows node %u: " ADMIN_ADVICE
-                         "if that lasts, a link is broken, and clients may be served. Run "
-                         "`torc-admin status` on the machine of node %u",
-                         group->id, follower, member->node, follower);
+                         "if that lasts, a link is broken, and clients may be served. Run %s on "
+                         "the machine of node %u",
+                         group->id, follower, member->node, ADMIN_COMMAND("status"), follower);
         return true;
     }
     return false;
@@ -209,12 +213,12 @@ static void group_judge(const struct admin_status *status, const struct admin_sh
                              "expire late (docs/run/repair.md)",
                              id, admin_duration(leader->clock_ahead_ms).text);
         if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
-            admin_health_add(
-                health, of_group(ADMIN_TRANSACTION_OLD, id),
-                "a transaction that shard %u coordinates has held locks in shard %u "
-                "for %s: " ADMIN_ADVICE
-                "`torc-admin txn list` says what it waits for (docs/run/troubleshooting.md)",
-                leader->lock_coordinator, id, admin_duration(leader->lock_age_ms).text);
+            admin_health_add(health, of_group(ADMIN_TRANSACTION_OLD, id),
+                             "a transaction that shard %u coordinates has held locks in shard %u "
+                             "for %s: " ADMIN_ADVICE
+                             "%s says what it waits for (docs/run/troubleshooting.md)",
+                             leader->lock_coordinator, id, admin_duration(leader->lock_age_ms).text,
+                             ADMIN_COMMAND("txn list"));
         return;
     }
     if (admin_redundancy_group_starts(status, id))
@@ -307,16 +311,16 @@ static const char *replacement_of(const struct admin_status *status)
 /* `grow` refuses while a node is unreachable, and a new machine is then most likely meant to replace that node. */
 static struct admin_text newcomer_help(const struct admin_status *status, const char *address)
 {
-    struct admin_text text = admin_text("`torc-admin grow %s` takes it in", address);
+    struct admin_text text = admin_text("%s takes it in", ADMIN_COMMAND("grow %s", address));
     for (size_t i = 0; i < status->map->node_count; i++) {
         const uint32_t id = status->map->nodes[i].id;
         if (admin_status_with_data(status, id) != NULL ||
             admin_map_replicas_on(status->map, id) == 0)
             continue;
         const struct admin_dead_name dead = admin_names_dead(status, id);
-        admin_text_add(&text,
-                       ". If %s %s is gone for good, run `torc-admin replace %s --with %s` instead",
-                       dead.is_machine ? "machine" : "node", dead.text, dead.text, address);
+        admin_text_add(&text, ". If %s %s is gone for good, run %s instead",
+                       dead.is_machine ? "machine" : "node", dead.text,
+                       ADMIN_COMMAND("replace %s --with %s", dead.text, address));
         break;
     }
     return text;
@@ -330,7 +334,6 @@ static struct admin_text newcomer_help(const struct admin_status *status, const 
 static void disk_judge(const struct admin_status *status, const struct admin_status_node *node,
                        struct admin_health *health)
 {
-#define LARGER_DISK_HELP "`torc-admin replace %u --with %s` moves the node to a larger one"
     const struct admin_node_report *report = node->report;
     struct admin_text free = admin_bytes(report->disk_free_bytes);
     struct admin_text needed = admin_bytes(report->disk_needed_bytes);
@@ -338,17 +341,18 @@ static void disk_judge(const struct admin_status *status, const struct admin_sta
         admin_health_add(
             health, admin_about_node(ADMIN_DISK_FULL, report->node),
             "the disk of node %u at %s is full: %s are free and it needs %s; " ADMIN_ADVICE
-            "delete keys or free space before other disks are full too. " LARGER_DISK_HELP,
-            report->node, node->address, free.text, needed.text, report->node,
-            replacement_of(status));
+            "delete keys or free space before other disks are full too. %s moves the node to a "
+            "larger one",
+            report->node, node->address, free.text, needed.text,
+            ADMIN_COMMAND("replace %u --with %s", report->node, replacement_of(status)));
     else if (report->disk_free_bytes / 2 < report->disk_needed_bytes)
         admin_health_add(
             health, admin_about_node(ADMIN_DISK_LOW, report->node),
-            "the disk of node %u at %s is nearly full: %s are free, and with less than %s "
-            "it counts as full; " ADMIN_ADVICE "free space, or enlarge the disk. " LARGER_DISK_HELP,
-            report->node, node->address, free.text, needed.text, report->node,
-            replacement_of(status));
-#undef LARGER_DISK_HELP
+            "the disk of node %u at %s is nearly full: %s are free, and with less than %s it "
+            "counts as full; " ADMIN_ADVICE
+            "free space, or enlarge the disk. %s moves the node to a larger one",
+            report->node, node->address, free.text, needed.text,
+            ADMIN_COMMAND("replace %u --with %s", report->node, replacement_of(status)));
 }
 
 /* Explains why a node has no map. `format` draws a new storage id. So a node whose id differs from the one in the
@@ -363,8 +367,8 @@ static void mapless_judge(const struct admin_status *status, const struct admin_
     bool is_same =
         known != NULL && memcmp(&known->storage, &node->report->storage, WIRE_ID_SIZE) == 0;
     if (status->map == NULL)
-        admin_health_add(health, about, MAPLESS ". " ADMIN_ADVICE ADMIN_MAPLESS_HELP, id,
-                         node->address);
+        admin_health_add(health, about, MAPLESS ". " ADMIN_ADVICE "%s", id, node->address,
+                         ADMIN_MAPLESS_HELP);
     else if (is_same && known->joined)
         admin_health_add(health, about,
                          MAPLESS " yet: " ADMIN_ADVICE "the other nodes must reach its address", id,
@@ -422,8 +426,8 @@ static void wiped_judge(const struct admin_status *status, const struct admin_st
     struct admin_text help = {""};
     const struct admin_dead_name dead = admin_names_dead(status, node->id);
     if (admin_members_allow_repair(status, node->id))
-        admin_text_add(&help, "If the data is lost, run `torc-admin replace %s --with %s`",
-                       dead.text, node->address);
+        admin_text_add(&help, "If the data is lost, run %s",
+                       ADMIN_COMMAND("replace %s --with %s", dead.text, node->address));
     else
         help = no_majority_help(status);
     admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, node->id),
@@ -444,37 +448,36 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
     const char *with = replacement_of(status);
     if (!admin_members_allow_repair(status, node->id))
-        admin_health_add(health, silent,
-                         "node %u at %s %s: " ADMIN_ADVICE
-                         "%s; if it exits, its log says why. If it has another address now, run "
-                         "`torc-admin node address %u ADDRESS`. %s",
-                         node->id, node->address, node->reason,
-                         admin_advice_start(node->address).text, node->id,
-                         no_majority_help(status).text);
-    else if (status->map != NULL && admin_map_replicas_on(status->map, node->id) == 0)
-        admin_health_add(health, silent,
-                         "node %u at %s %s, and has no replicas: " ADMIN_ADVICE
-                         "%s, or run `torc-admin %s %s --dead`",
-                         node->id, node->address, node->reason,
-                         admin_advice_start(node->address).text,
-                         dead.is_machine ? "shrink" : "node remove", dead.text);
-    else if (with == any_machine && admin_advice_dev_process(node->address) != 0)
         admin_health_add(
             health, silent,
-            "node %u at %s %s: " ADMIN_ADVICE "%s; if it exits, its log says why. If its data is "
-            "lost, run `torc-admin dev replace s%zu`%s",
+            "node %u at %s %s: " ADMIN_ADVICE
+            "%s; if it exits, its log says why. If it has another address now, run %s. %s",
             node->id, node->address, node->reason, admin_advice_start(node->address).text,
-            admin_advice_dev_process(node->address), silence_text(status, node->id).text);
+            ADMIN_COMMAND("node address %u ADDRESS", node->id), no_majority_help(status).text);
+    else if (status->map != NULL && admin_map_replicas_on(status->map, node->id) == 0)
+        admin_health_add(
+            health, silent, "node %u at %s %s, and has no replicas: " ADMIN_ADVICE "%s, or run %s",
+            node->id, node->address, node->reason, admin_advice_start(node->address).text,
+            ADMIN_COMMAND("%s %s --dead", dead.is_machine ? "shrink" : "node remove", dead.text));
+    else if (with == any_machine && admin_advice_dev_process(node->address) != 0)
+        admin_health_add(health, silent,
+                         "node %u at %s %s: " ADMIN_ADVICE
+                         "%s; if it exits, its log says why. If its data is lost, run %s%s",
+                         node->id, node->address, node->reason,
+                         admin_advice_start(node->address).text,
+                         ADMIN_COMMAND("dev replace s%zu", admin_advice_dev_process(node->address)),
+                         silence_text(status, node->id).text);
     else
         admin_health_add(
             health, silent,
             "node %u at %s %s: " ADMIN_ADVICE
             "%s; if it exits, its log says why. If it runs, check its address and the firewall. If "
-            "it is gone for good, %srun `torc-admin replace %s --with %s`%s",
+            "it is gone for good, %srun %s%s",
             node->id, node->address, node->reason, admin_advice_start(node->address).text,
             with == any_machine ? "set up a new machine (docs/run/growing.md#adding-machines) and "
                                 : "",
-            dead.text, with, silence_text(status, node->id).text);
+            ADMIN_COMMAND("replace %s --with %s", dead.text, with),
+            silence_text(status, node->id).text);
 }
 
 static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
@@ -487,16 +490,17 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
     if (admin_failure_is_of_key(node->failure) && !seems_new(status, node))
         admin_health_add(health, silent, "node %u at %s %s", node->id, node->address, node->reason);
     else if (node->failure == ADMIN_FAILURE_NAME)
-        admin_health_add(
-            health, silent,
-            "node %u at %s %s: " ADMIN_ADVICE ADMIN_NAME_HELP
-            ". If the node has another address now, run `torc-admin node address %u ADDRESS`",
-            node->id, node->address, node->reason, node->id);
+        admin_health_add(health, silent,
+                         "node %u at %s %s: " ADMIN_ADVICE ADMIN_NAME_HELP
+                         ". If the node has another address now, run %s",
+                         node->id, node->address, node->reason,
+                         ADMIN_COMMAND("node address %u ADDRESS", node->id));
     else if (other != NULL)
         admin_health_add(health, admin_about_node(ADMIN_NODE_ADDRESS_WRONG, node->id),
                          "node %u runs at %s, but the cluster looks for it at %s: " ADMIN_ADVICE
-                         "if it has moved, run `torc-admin node address %u %s`",
-                         node->id, other->address, node->address, node->id, other->address);
+                         "if it has moved, run %s",
+                         node->id, other->address, node->address,
+                         ADMIN_COMMAND("node address %u %s", node->id, other->address));
     else if (admin_status_has_unfinished_recovery(status))
         admin_health_add(health, silent,
                          "node %u at %s %s. " ADMIN_ADVICE
@@ -546,10 +550,10 @@ static void slowness_judge(const struct cluster_map *map, const struct admin_nod
             "check %s, or %s (docs/run/repair.md#a-slow-disk-or-link)",
             report->node, causes[i].work, report->slow_wait_ms, causes[i].part,
             can_be_drained(map, report->node)
-                ? admin_text("drain the node with `torc-admin node drain %u`", report->node).text
-                : admin_text("put another machine in its place with `torc-admin replace %u --with "
-                             "MACHINE`",
-                             report->node)
+                ? admin_text("drain the node with %s", ADMIN_COMMAND("node drain %u", report->node))
+                      .text
+                : admin_text("put another machine in its place with %s",
+                             ADMIN_COMMAND("replace %u --with MACHINE", report->node))
                       .text);
         return;
     }
@@ -585,9 +589,9 @@ static void measures_judge(const struct admin_status *status,
     if (rebuilds.count > 0 && rebuilds.missing_bytes > 0)
         admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, report->node),
                          "node %u is %s. " ADMIN_ADVICE
-                         "Free space there, or choose another node with `torc-admin replica "
-                         "replace SHARD %u --to NODE`",
-                         report->node, admin_rebuilds_text(&rebuilds).text, report->node);
+                         "Free space there, or choose another node with %s",
+                         report->node, admin_rebuilds_text(&rebuilds).text,
+                         ADMIN_COMMAND("replica replace SHARD %u --to NODE", report->node));
     else if (rebuilds.count > 0)
         admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, report->node),
                          "node %u is %s", report->node, admin_rebuilds_text(&rebuilds).text);
@@ -595,10 +599,10 @@ static void measures_judge(const struct admin_status *status,
         if (report->replicas[i].count_differs)
             admin_health_add(
                 health, of_replica(ADMIN_REPLICA_DIFFERS, report->node, report->replicas[i].group),
-                "shard %u has other rows on node %u than on its leader, so one of the two "
-                "has lost keys: " ADMIN_ADVICE "run `torc-admin verify` "
-                "(docs/run/upgrading.md#missing-keys-from-earlier-versions)",
-                report->replicas[i].group, report->node);
+                "shard %u has other rows on node %u than on its leader, so one of the two has lost "
+                "keys: " ADMIN_ADVICE
+                "run %s (docs/run/upgrading.md#missing-keys-from-earlier-versions)",
+                report->replicas[i].group, report->node, ADMIN_COMMAND("verify"));
     }
     if (report->refuses_requesters)
         admin_health_add(
@@ -677,9 +681,10 @@ static bool presence_judge(const struct admin_status *status, const struct admin
         admin_map_replicas_on(status->map, id) > 0 && !is_lost(status->map, id))
         admin_health_add(health, admin_about_node(ADMIN_GROUP_MISPLACED, id),
                          "node %u%s gives its replicas up, and still has %u; " ADMIN_ADVICE
-                         "`torc-admin node drain %u` follows that, and says what blocks it",
+                         "%s follows that, and says what blocks it",
                          id, node->report == NULL ? ", which is unreachable," : "",
-                         admin_map_replicas_on(status->map, id), id);
+                         admin_map_replicas_on(status->map, id),
+                         ADMIN_COMMAND("node drain %u", id));
     if (node->report == NULL && id != 0) {
         silent_judge(status, node, health);
         return false;
@@ -773,11 +778,13 @@ static void voters_judge(const struct cluster_map *map, struct admin_health *hea
 
 static void replacements_judge(const struct admin_status *status, struct admin_health *health)
 {
-    static const char *const reasons[] = {
+    const struct admin_text no_node = admin_text(
+        "finds no node that answers, has room and has no replica of it yet; " ADMIN_ADVICE
+        "%s adds one",
+        ADMIN_COMMAND("node add ADDRESS"));
+    const char *const reasons[] = {
         [CLUSTER_NO_MAJORITY] = "has no majority; " ADMIN_ADVICE "start its nodes",
-        [CLUSTER_NO_NODE] =
-            "finds no node that answers, has room and has no replica of it yet; " ADMIN_ADVICE
-            "`torc-admin node add ADDRESS` adds one",
+        [CLUSTER_NO_NODE] = no_node.text,
         [CLUSTER_NO_PLACE] =
             "would have too many replicas on one host or in one zone; " ADMIN_ADVICE "bring the "
             "missing nodes back, or add one (docs/run/sizing.md)",
@@ -798,17 +805,19 @@ struct admin_text admin_loading_text(const struct cluster_map *map)
         return admin_text("");
     if (admin_map_is_standby(map))
         return admin_text("the cluster is a standby, which may be between two points, and clients "
-                          "get LOADING. `torc-admin standby pause` lets them read");
+                          "get LOADING. %s lets them read",
+                          ADMIN_COMMAND("standby pause"));
     if (admin_map_follows_redis(map))
-        return admin_text("the cluster follows %s, and clients get LOADING. Once it has caught up, "
-                          "stop the source's writers, and run `torc-admin import --finish` with "
-                          "the follower's --source- options",
-                          map->settings.loading);
+        return admin_text(
+            "the cluster follows %s, and clients get LOADING. Once it has caught up, stop the "
+            "source's writers, and run %s with the follower's --source- options",
+            map->settings.loading, ADMIN_COMMAND("import --finish"));
     const struct admin_mark_words words = admin_mark_words(map->settings.loading);
-    return admin_text("the %s of %s has not ended, so keys may be missing, and clients get "
-                      "LOADING. If the %s no longer runs, repeat it with the same %s. `torc-admin "
-                      "loading end` opens the cluster as it is",
-                      words.command, map->settings.loading, words.command, words.input);
+    return admin_text(
+        "the %s of %s has not ended, so keys may be missing, and clients get LOADING. If the %s no "
+        "longer runs, repeat it with the same %s. %s opens the cluster as it is",
+        words.command, map->settings.loading, words.command, words.input,
+        ADMIN_COMMAND("loading end"));
 }
 
 static void loading_judge(const struct admin_status *status, struct admin_health *health)
@@ -839,8 +848,8 @@ static void recovery_judge(const struct admin_status *status, struct admin_healt
         admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RECOVERY_UNFINISHED)),
                          "a recovery from a lost majority has not finished, so transactions over "
                          "several shards wait, and some shards may not serve. " ADMIN_ADVICE
-                         "If the command no longer runs, `torc-admin recover --lost NODES` prints "
-                         "the plan that finishes it");
+                         "If the command no longer runs, %s prints the plan that finishes it",
+                         ADMIN_COMMAND("recover --lost NODES"));
 }
 
 static bool has_failure(const struct admin_status *status, enum admin_failure failure)
@@ -873,7 +882,8 @@ static void unknown_judge(const struct admin_status *status, struct admin_health
     else if (admin_advice_is_for_dev())
         admin_health_add(health, about,
                          "no node of this development cluster answers: " ADMIN_ADVICE
-                         "start the cluster with `torc-admin dev up --detach`");
+                         "start the cluster with %s",
+                         ADMIN_COMMAND("dev up --detach"));
     else
         admin_health_add(health, about,
                          "no node answers at the addresses that were asked. The cluster may serve "
@@ -900,8 +910,8 @@ static void old_level_judge(const struct admin_status *status, struct admin_heal
     const struct admin_about about = admin_about_cluster(ADMIN_UPGRADE_NEEDED);
     admin_health_add(health, is_served_by_old_nodes(status) ? about : admin_about_outage(about),
                      "the cluster has feature level %u, and this version serves only from level %d "
-                     "on. " ADMIN_ADVICE ADMIN_LEVEL_HELP,
-                     status->map->feature_level, TORC_LEVEL_SERVED, TORC_LEVEL_SERVED);
+                     "on. " ADMIN_ADVICE "%s",
+                     status->map->feature_level, TORC_LEVEL_SERVED, ADMIN_LEVEL_HELP);
     for (size_t i = 0; i < status->count; i++)
         (void)presence_judge(status, &status->nodes[i], health);
 }

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/command.h"
 #include "admin/cli/json.h"
-#include "admin/cli/text.h"
 #include "admin/configure/trust/trust.h"
 #include "admin/data/points/state.h"
 #include "admin/inspect/status/advice.h"
@@ -390,10 +390,10 @@ static bool archive_judge(const struct tool *tool, const char *archive, struct a
         return true;
     }
     if (report->damaged_objects > 0)
-        admin_health_note(health,
-                          "earlier points of the history are damaged; `torc-admin history "
-                          "check %s` lists the times that can be restored",
-                          archive);
+        admin_health_note(
+            health,
+            "earlier points of the history are damaged; %s lists the times that can be restored",
+            ADMIN_COMMAND("history check %s", archive));
     return false;
 }
 
@@ -404,12 +404,14 @@ static void recorder_judge(const struct tool *tool, const char *archive,
         return;
     switch (state_of(tool)) {
     case MISSING:
-        admin_health_add(health, admin_about_cluster(ADMIN_RECORDER_MISSING),
-                         "no recorder has reported %s, so new writes cannot be "
-                         "restored: " ADMIN_ADVICE "start the recorder of %s again%s, or turn the "
-                         "history off with `torc-admin history stop`",
-                         silence_text(tool).text, archive,
-                         admin_advice_is_for_dev() ? " (`torc-admin dev up --detach`)" : "");
+        admin_health_add(
+            health, admin_about_cluster(ADMIN_RECORDER_MISSING),
+            "no recorder has reported %s, so new writes cannot be restored: " ADMIN_ADVICE
+            "start the recorder of %s again%s, or turn the history off with %s",
+            silence_text(tool).text, archive,
+            admin_advice_is_for_dev() ? admin_text(" (%s)", ADMIN_COMMAND("dev up --detach")).text
+                                      : "",
+            ADMIN_COMMAND("history stop"));
         break;
     case STUCK:
         admin_health_add(health, admin_about_cluster(ADMIN_RECORDER_STUCK),
@@ -472,25 +474,26 @@ static void standby_judge(const struct admin_status *status, const struct tool *
     bool paused = is_paused(status->map);
     enum state state = state_of(tool);
     if (paused)
-        admin_health_note(health, "the standby is paused, and falls further behind; `torc-admin "
-                                  "standby resume` resumes it");
+        admin_health_note(health, "the standby is paused, and falls further behind; %s resumes it",
+                          ADMIN_COMMAND("standby resume"));
     if (is_superseded(status->map))
-        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
-                         "a standby of this cluster was promoted, so this cluster is closed, and "
-                         "its clients get LOADING: " ADMIN_ADVICE
-                         "make it a standby of the other cluster with `torc-admin standby follow "
-                         "ARCHIVE`. If no client uses the other cluster, `torc-admin standby "
-                         "promote --as-is` opens this one again");
+        admin_health_add(
+            health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
+            "a standby of this cluster was promoted, so this cluster is closed, and its clients "
+            "get LOADING: " ADMIN_ADVICE "make it a standby of the other cluster with %s. If no "
+            "client uses the other cluster, %s opens this one again",
+            ADMIN_COMMAND("standby follow ARCHIVE"), ADMIN_COMMAND("standby promote --as-is"));
     else if (admin_map_has_history(status->map))
         admin_health_add(
             health, admin_about_cluster(ADMIN_STANDBY_STUCK),
             "a switch has not ended, so this cluster is closed and loads no point: " ADMIN_ADVICE
             "if that command was interrupted, repeat it");
     else if (state == MISSING)
-        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_LOADER_MISSING),
-                         "the standby's loader has not reported %s, so the standby falls "
-                         "behind: " ADMIN_ADVICE "start `torc-admin standby follow ARCHIVE` again",
-                         silence_text(tool).text);
+        admin_health_add(
+            health, admin_about_cluster(ADMIN_STANDBY_LOADER_MISSING),
+            "the standby's loader has not reported %s, so the standby falls behind: " ADMIN_ADVICE
+            "start %s again",
+            silence_text(tool).text, ADMIN_COMMAND("standby follow ARCHIVE"));
     else if (state == STUCK)
         admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_STUCK),
                          "the standby loads no new point: %s", tool->trouble);
@@ -528,9 +531,8 @@ static void import_judge(const struct tool *tool, struct admin_health *health)
     if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase, "stopped") != 0)
         admin_health_add(health, about,
                          "the follower has not reported %s, and the source keeps its writes only "
-                         "for a while: " ADMIN_ADVICE
-                         "start `torc-admin import ADDRESS --follow` again, with the same spool",
-                         silence_text(tool).text);
+                         "for a while: " ADMIN_ADVICE "start %s again, with the same spool",
+                         silence_text(tool).text, ADMIN_COMMAND("import ADDRESS --follow"));
     else if (tool->trouble[0] != '\0')
         admin_health_add(health, about, "the follower makes no progress: %s", tool->trouble);
 }

@@ -83,7 +83,7 @@ static void facts_print(const struct key_facts *facts)
         printf("%s node %u", i == 0 ? "" : ",", facts->replicas->replicas[i].node);
     printf("\n");
     if (facts->problem != NULL) {
-        admin_print(stdout, "value    not known: %s\n", facts->problem);
+        printf("value    not known: %s\n", facts->problem);
     } else if (!facts->exists) {
         printf("value    absent (version %" PRIu64 ")\n", facts->version);
     } else {

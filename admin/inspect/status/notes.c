@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "admin/cli/command.h"
 #include "admin/cli/json.h"
-#include "admin/cli/text.h"
 #include "admin/client/machines.h"
 #include "admin/client/map.h"
 #include "admin/client/pacing.h"
@@ -30,10 +30,10 @@ static void pause_note(const struct admin_status *status, struct admin_health *h
     if (map == NULL || !map->moves.paused || has_problem(health, ADMIN_COPY_DIFFERS))
         return;
     uint32_t count = admin_map_moves_left(map);
-    admin_health_note(
-        health,
-        "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` resumes them",
-        count == 0 ? "no" : admin_count(count).text, count == 1 ? "vnode waits" : "vnodes wait");
+    admin_health_note(health, "moves between shards are paused, and %s %s; %s resumes them",
+                      count == 0 ? "no" : admin_count(count).text,
+                      count == 1 ? "vnode waits" : "vnodes wait",
+                      ADMIN_COMMAND("rebalance --resume"));
 }
 
 /* `node add` takes replicas only from nodes that have at least two more than the added node. */
@@ -57,21 +57,19 @@ static void idle_note(const struct admin_status *status, const struct cluster_ma
         admin_status_order_has_node(status->map, node->id))
         return;
     if (node->state != CLUSTER_NODE_ACTIVE)
-        admin_health_note(
-            health,
-            "node %u is drained and has no replicas; `torc-admin node remove %u` takes it out, "
-            "and `torc-admin node drain %u --cancel` lets it get replicas again",
-            node->id, node->id, node->id);
-    else if (has_replicas_to_share(status->map))
         admin_health_note(health,
-                          "node %u has no replicas; `torc-admin node add %s` gives it its share",
-                          node->id, node->address);
+                          "node %u is drained and has no replicas; %s takes it out, and %s lets it "
+                          "get replicas again",
+                          node->id, ADMIN_COMMAND("node remove %u", node->id),
+                          ADMIN_COMMAND("node drain %u --cancel", node->id));
+    else if (has_replicas_to_share(status->map))
+        admin_health_note(health, "node %u has no replicas; %s gives it its share", node->id,
+                          ADMIN_COMMAND("node add %s", node->address));
     else
-        admin_health_note(
-            health,
-            "node %u has no replicas, and no other node has more than one; `torc-admin shard "
-            "add` puts a new shard on the nodes that have the fewest",
-            node->id);
+        admin_health_note(health,
+                          "node %u has no replicas, and no other node has more than one; %s puts a "
+                          "new shard on the nodes that have the fewest",
+                          node->id, ADMIN_COMMAND("shard add"));
 }
 
 /* A paced cluster serves every key, and may need `grow` or a restart most. So pacing is no problem, which would
@@ -107,9 +105,9 @@ static void level_note(const struct admin_status *status, struct admin_health *h
     }
     if (able > 0 && able == map->node_count)
         admin_health_note(health,
-                          "all nodes support a higher feature level than %u; `torc-admin upgrade` "
-                          "raises it, and no node can go back to an older version afterwards",
-                          map->feature_level);
+                          "all nodes support a higher feature level than %u; %s raises it, and no "
+                          "node can go back to an older version afterwards",
+                          map->feature_level, ADMIN_COMMAND("upgrade"));
 }
 
 /* A plan by size gives a shard few vnodes if one of them has a large key. When that key has gone, the shard stays idle. */
@@ -133,8 +131,8 @@ static void share_note(const struct admin_status *status, struct admin_health *h
         if (vnodes > 0 && 4 * vnodes * weights < admin_map_vnode_count(map) * weight) {
             admin_health_note(health,
                               "shard %u has less than a quarter of its share of the vnodes and of "
-                              "the data; `torc-admin rebalance` evens that out",
-                              shard.id);
+                              "the data; %s evens that out",
+                              shard.id, ADMIN_COMMAND("rebalance"));
             return;
         }
     }
@@ -151,15 +149,16 @@ static void quota_notes(const struct admin_status *status, struct admin_health *
         if (quotas->states[i] != CLUSTER_QUOTA_HAS_ROOM)
             admin_health_note(health,
                               "database %u has reached its quota of %s, and refuses more data; "
-                              "delete keys, or raise it with `torc-admin quota set %u SIZE`",
-                              i, admin_bytes(quotas->bytes[i]).text, i);
+                              "delete keys, or raise it with %s",
+                              i, admin_bytes(quotas->bytes[i]).text,
+                              ADMIN_COMMAND("quota set %u SIZE", i));
         else if (quotas->bytes[i] != 0 &&
                  databases.bytes[i] >= quotas->bytes[i] - quotas->bytes[i] / 5)
             admin_health_note(health,
                               "database %u has %s, and will refuse more data at its quota of %s; "
-                              "`torc-admin usage` shows who writes",
+                              "%s shows who writes",
                               i, admin_bytes(databases.bytes[i]).text,
-                              admin_bytes(quotas->bytes[i]).text);
+                              admin_bytes(quotas->bytes[i]).text, ADMIN_COMMAND("usage"));
     }
 }
 

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "admin/cli/command.h"
 #include "admin/cli/json.h"
-#include "admin/cli/text.h"
 #include "admin/client/names.h"
 #include "ring/cluster/order_change.h"
 
@@ -47,16 +47,16 @@ static void advise_on_node(const struct admin_status *status, struct admin_order
 {
     char *text = progress->text;
     const struct admin_dead_name dead = admin_names_dead(status, progress->subject);
-    admin_store(text, ORDER_TEXT_SIZE, "waiting for node %u", progress->subject);
+    admin_store(text, ADMIN_TEXT_SIZE, "waiting for node %u", progress->subject);
     if (progress->is_blocked && admin_status_report(status, progress->subject) != NULL)
-        admin_append(text, ORDER_TEXT_SIZE,
+        admin_append(text, ADMIN_TEXT_SIZE,
                      ", which runs, but does not report to the leader of shard 0. Check its log, "
                      "and that the other nodes reach its address");
     else if (progress->is_blocked)
-        admin_append(text, ORDER_TEXT_SIZE,
-                     ", which does not answer. Start it; if it is gone for good, run `torc-admin "
-                     "replace %s --with MACHINE` or `torc-admin shrink %s --dead`",
-                     dead.text, dead.text);
+        admin_append(text, ADMIN_TEXT_SIZE,
+                     ", which does not answer. Start it; if it is gone for good, run %s or %s",
+                     ADMIN_COMMAND("replace %s --with MACHINE", dead.text),
+                     ADMIN_COMMAND("shrink %s --dead", dead.text));
 }
 
 static bool is_copying(const struct admin_order_progress *progress)
@@ -236,11 +236,11 @@ struct admin_text admin_status_order_hint(const struct cluster_order *order)
 {
     const char *command = cluster_order_name(order);
     if (order->kind == CLUSTER_ORDER_REMOVE_SHARD && order->has_changed_map)
-        return admin_text("`torc-admin %s --watch` follows the order", command);
-    return admin_text("`torc-admin %s --watch` follows the order, and `torc-admin %s --cancel%s",
-                      command, command,
-                      order->state == CLUSTER_ORDER_CANCELLING ? " --force` ends it as it stands"
-                                                               : "` takes it back");
+        return admin_text("%s follows the order", ADMIN_COMMAND("%s --watch", command));
+    const bool forces = order->state == CLUSTER_ORDER_CANCELLING;
+    return admin_text("%s follows the order, and %s %s", ADMIN_COMMAND("%s --watch", command),
+                      ADMIN_COMMAND("%s --cancel%s", command, forces ? " --force" : ""),
+                      forces ? "ends it as it stands" : "takes it back");
 }
 
 void admin_status_order_show(const struct admin_status *status, struct admin_screen *screen)

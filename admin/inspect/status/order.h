@@ -21,10 +21,10 @@
     "              leaving[] and dead[] (nodes), shards; while it is under way, else null:\n"      \
     "              step, wait, text, blocked, waited_ms, bytes_left, left_ms\n"
 
-enum { ADMIN_ORDER_WORD_SIZE = 32, ADMIN_ORDER_LINE_SIZE = ORDER_TEXT_SIZE + 128 };
+enum { ADMIN_ORDER_WORD_SIZE = 32, ADMIN_ORDER_LINE_SIZE = ADMIN_TEXT_SIZE };
 
 struct admin_order_progress {
-    char step[ADMIN_ORDER_WORD_SIZE], wait_name[ADMIN_ORDER_WORD_SIZE], text[ORDER_TEXT_SIZE];
+    char step[ADMIN_ORDER_WORD_SIZE], wait_name[ADMIN_ORDER_WORD_SIZE], text[ADMIN_TEXT_SIZE];
     enum order_wait wait; /* NONE also if this version does not know the name. */
     uint32_t subject;
     uint64_t bytes_left, left_ms, waited_ms; /* 0: not known. */

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "admin/cli/command.h"
 #include "admin/cli/json.h"
-#include "admin/cli/text.h"
 #include "admin/client/map.h"
 #include "ring/cluster/spread.h"
 #include "lib/net/address.h"
@@ -115,11 +115,12 @@ static json_t *judge_crowds(const struct cluster_spread *spread, json_t *warning
     }
     if (json_array_size(groups) == 0)
         return groups;
-    json_array_append_new(warnings,
-                          json_sprintf("%s %s more replicas on one host or in one zone than "
-                                       "necessary; `torc-admin replica balance` fixes that",
-                                       numbers_text("shard", groups, NUMBERS_SHOWN_MAX).text,
-                                       json_array_size(groups) == 1 ? "has" : "have"));
+    json_array_append_new(
+        warnings,
+        json_sprintf("%s %s more replicas on one host or in one zone than necessary; %s fixes that",
+                     numbers_text("shard", groups, NUMBERS_SHOWN_MAX).text,
+                     json_array_size(groups) == 1 ? "has" : "have",
+                     ADMIN_COMMAND("replica balance")));
     return groups;
 }
 
@@ -142,10 +143,11 @@ static void warn_of_unused_zones(const struct cluster_spread *spread, json_t *wa
                        cluster_map_find_node(map, spread->zone_spoiler)->host);
     }
     json_decref(bare);
-    json_array_append_new(warnings,
-                          json_sprintf("replicas are placed without regard to zones, because %s; "
-                                       "`torc-admin node zone NODE ZONE` sets a node's zone",
-                                       text.text));
+    json_array_append_new(
+        warnings,
+        json_sprintf(
+            "replicas are placed without regard to zones, because %s; %s sets a node's zone",
+            text.text, ADMIN_COMMAND("node zone NODE ZONE")));
 }
 
 json_t *admin_places_judge(const struct cluster_map *map, json_t *warnings)

@@ -190,8 +190,8 @@ static void moves_print(const struct cluster_map *map, FILE *out)
 {
     uint32_t count = admin_map_moves_left(map);
     if (count > 0)
-        admin_print(out, "%s %s to move; `torc-admin move list` shows the progress\n",
-                    admin_count(count).text, count == 1 ? "vnode is" : "vnodes are");
+        fprintf(out, "%s %s to move; %s shows the progress\n", admin_count(count).text,
+                count == 1 ? "vnode is" : "vnodes are", ADMIN_COMMAND("move list"));
 }
 
 static void settings_print(const struct admin_status *status, FILE *out)
@@ -199,7 +199,7 @@ static void settings_print(const struct admin_status *status, FILE *out)
     static struct admin_config_notes notes;
     admin_config_notes_find(status, &notes);
     for (size_t i = 0; i < notes.count; i++)
-        admin_print(out, "settings: %s\n", notes.texts[i]);
+        fprintf(out, "settings: %s\n", notes.texts[i]);
 }
 
 void admin_status_print(const struct admin_status *status, FILE *out)
@@ -223,7 +223,6 @@ void admin_status_print(const struct admin_status *status, FILE *out)
     admin_routers_table_print(&verdict.machines.routers, SIZE_MAX,
                               &(struct admin_screen){.out = out, .columns = SIZE_MAX});
     table = admin_table(">shard\t>node\trole\tballot\t>chosen\t>applied\t>lag\t");
-    table.has_messages = true;
     for (struct admin_shard shard = {0}; admin_status_visit_shard(status, &shard);) {
         for (struct admin_visit at = {0}; admin_status_visit_replica(status, &at);) {
             if (at.replica->group == shard.id)

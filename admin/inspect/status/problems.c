@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "lib/base/assert.h"
 
 static_assert((int)ADMIN_CODE_COUNT <= (int)ADMIN_PROBLEMS_MAX, "a full list shows every code");
@@ -29,6 +29,25 @@ const struct admin_code_row *admin_code_row(enum admin_code code)
 {
     TORC_ASSERT(code < ADMIN_CODE_COUNT);
     return &rows[code];
+}
+
+static struct admin_text joined(const char *const *pieces)
+{
+    struct admin_text text = {""};
+    for (; *pieces != NULL; pieces++)
+        admin_text_add(&text, "%s", *pieces);
+    return text;
+}
+
+struct admin_text admin_code_advice(enum admin_code code)
+{
+#define COMMAND(words) , ADMIN_COMMAND(words),
+#define PROBLEM(name, code_, severity, subject, title, meaning, advice, ...)                       \
+    if (code == ADMIN_##name)                                                                      \
+        return joined((const char *[]){advice, NULL});
+#include "admin/inspect/status/problems.def"
+#undef PROBLEM
+    return admin_text("");
 }
 
 /* Returns the place of the problem that gives way to one more with this code. ADMIN_PROBLEMS_MAX: none does. */

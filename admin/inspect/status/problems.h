@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "admin/cli/text.h"
 #include "ring/cluster/map.h"
 
 enum admin_code {
@@ -53,6 +54,8 @@ struct admin_code_row {
     } causes[ADMIN_CODE_CAUSES_MAX];
 };
 const struct admin_code_row *admin_code_row(enum admin_code code);
+/* Returns the advice of the row, with commands that reach the cluster of this run. */
+struct admin_text admin_code_advice(enum admin_code code);
 
 /* The values are exit statuses of `status --check`. 2 is left out: it means a wrong command
  * line. */
@@ -90,7 +93,7 @@ void admin_problems_add(struct admin_problem list[ADMIN_PROBLEMS_MAX], size_t *c
 
 enum {
     ADMIN_NOTES_MAX = 256 + 8, /* One for each node, and some for the cluster. */
-    ADMIN_NOTE_SIZE = 560,
+    ADMIN_NOTE_SIZE = 2048,
     /* From the former number on, only a new code gets a new kind. So each problem has a kind. */
     ADMIN_KINDS_MANY = 64,
     ADMIN_KINDS_MAX = ADMIN_KINDS_MANY + ADMIN_CODE_COUNT,

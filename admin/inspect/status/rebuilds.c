@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "lib/base/minmax.h"
 #include "ring/plan/nodes/repair.h"
 
@@ -104,10 +104,10 @@ void admin_rebuilds_note_large(const struct admin_status *status, struct admin_h
             largest = size;
     }
     if (largest != NULL)
-        admin_health_note(
-            health,
-            "%u %s above 50 GB (shard %u has %s), so a rebuild takes long and may slow "
-            "writes. `torc-admin shard add` and `torc-admin rebalance` make shards smaller",
-            count, count == 1 ? "shard is" : "shards are", largest->group,
-            admin_bytes(largest->bytes).text);
+        admin_health_note(health,
+                          "%u %s above 50 GB (shard %u has %s), so a rebuild takes long and may "
+                          "slow writes. %s and %s make shards smaller",
+                          count, count == 1 ? "shard is" : "shards are", largest->group,
+                          admin_bytes(largest->bytes).text, ADMIN_COMMAND("shard add"),
+                          ADMIN_COMMAND("rebalance"));
 }

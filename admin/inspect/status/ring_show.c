@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "admin/cli/array.h"
+#include "admin/cli/command.h"
 #include "admin/cli/decision.h"
 #include "admin/cli/json.h"
 #include "admin/cli/table.h"
@@ -52,8 +53,9 @@ static void owners_print(const struct ring_facts *facts)
     admin_table_print(&table, stdout);
     uint32_t moves = admin_map_moves_left(map);
     if (moves > 0)
-        admin_print(stdout, "\n%u %s to move; `torc-admin move list` shows them\n", moves,
-                    moves == 1 ? "vnode is" : "vnodes are");
+        printf("\n"
+               "%u %s to move; %s shows them\n",
+               moves, moves == 1 ? "vnode is" : "vnodes are", ADMIN_COMMAND("move list"));
 }
 
 static void excess_print(const struct admin_figures *figures)

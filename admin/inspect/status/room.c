@@ -1,6 +1,6 @@
 #include "admin/inspect/status/room.h"
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "admin/client/facts.h"
 #include "admin/inspect/status/blocked.h"
 
@@ -55,10 +55,9 @@ static void repairs_judge(const struct survey *survey, struct admin_health *heal
         if (count > 0)
             admin_health_add(
                 health, about,
-                "the cluster cannot move %u %s from node %u to other nodes: %s. " ADMIN_ADVICE
-                    ADMIN_ROOM_HELP,
+                "the cluster cannot move %u %s from node %u to other nodes: %s. " ADMIN_ADVICE "%s",
                 count, count == 1 ? "replica" : "replicas", about.node,
-                admin_room_text(map, &shortfall).text);
+                admin_room_text(map, &shortfall).text, ADMIN_ROOM_HELP);
     }
 }
 
@@ -79,11 +78,11 @@ static void moves_note(const struct admin_view *view, struct admin_health *healt
         const struct admin_node_report *report = view->reports[at];
         uint64_t missing = report == NULL ? 0 : report->moves_missing_bytes;
         if (missing > 0 && gets_vnodes(&view->map, report->node))
-            admin_health_note(health,
-                              "moves between shards wait: %s of room are missing on the disk of "
-                              "node %u, beside the room for the vnodes themselves. Free space "
-                              "there, or run `torc-admin rebalance --cancel`",
-                              admin_bytes(missing).text, report->node);
+            admin_health_note(
+                health,
+                "moves between shards wait: %s of room are missing on the disk of node %u, beside "
+                "the room for the vnodes themselves. Free space there, or run %s",
+                admin_bytes(missing).text, report->node, ADMIN_COMMAND("rebalance --cancel"));
     }
 }
 
@@ -153,10 +152,10 @@ static void loss_warn(const struct survey *survey, json_t *warnings)
         name = admin_text("host:%s", node->host);
     else
         name = admin_text("node:%u", node->id);
-    json_array_append_new(
-        warnings, json_sprintf("the cluster could not absorb the loss of a machine: to rebuild its "
-                               "replicas, %s; `torc-admin rehearse --lose %s` shows the disks",
-                               text.text, name.text));
+    json_array_append_new(warnings,
+                          json_sprintf("the cluster could not absorb the loss of a machine: to "
+                                       "rebuild its replicas, %s; %s shows the disks",
+                                       text.text, ADMIN_COMMAND("rehearse --lose %s", name.text)));
 }
 
 /* ---- The survey ---- */

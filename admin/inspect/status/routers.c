@@ -26,14 +26,14 @@ static void absence_judge(const struct admin_machines *machines, struct admin_he
         admin_health_add(health, about,
                          "no router serves, so Redis clients cannot use the cluster, and the nodes "
                          "refuse a key from %s: " ADMIN_ADVICE
-                         "start a router with a key that `torc-admin access list` shows",
-                         routers->refused_peer);
+                         "start a router with a key that %s shows",
+                         routers->refused_peer, ADMIN_COMMAND("access list"));
     else
-        admin_health_add(health, about,
-                         "no router serves, so Redis clients cannot use the cluster: " ADMIN_ADVICE
-                         "%s, and read its log if it exits. If the cluster needs no "
-                         "router any more, run `torc-admin router forget`",
-                         admin_advice_start_router(machines).text);
+        admin_health_add(
+            health, about,
+            "no router serves, so Redis clients cannot use the cluster: " ADMIN_ADVICE
+            "%s, and read its log if it exits. If the cluster needs no router any more, run %s",
+            admin_advice_start_router(machines).text, ADMIN_COMMAND("router forget"));
 }
 
 static struct admin_about about_router(enum admin_code code, const struct admin_machines *machines,
@@ -55,9 +55,9 @@ static void state_judge(const struct admin_machines *machines, size_t at,
         admin_health_add(
             health, about_router(ADMIN_ROUTER_REFUSED, machines, at),
             "the router at %s serves no client, because its key '%s' was revoked: " ADMIN_ADVICE
-            "stop the router, or restart it with a key from `torc-admin access add NAME --role "
-            "router`. If the revocation was a mistake, give that command the old key with --file",
-            router->address, router->key);
+            "stop the router, or restart it with a key from %s. If the revocation was a mistake, "
+            "give that command the old key with --file",
+            router->address, router->key, ADMIN_COMMAND("access add NAME --role router"));
     if (router->state == WIRE_ROUTER_UNREACHABLE && router->silent_ms < WIRE_ROUTER_MISSED_MS)
         admin_health_add(health, about_router(ADMIN_ROUTER_UNREACHABLE, machines, at),
                          "the router at %s has been unreachable for %s: " ADMIN_ADVICE

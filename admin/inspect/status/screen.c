@@ -55,9 +55,7 @@ void admin_screen_text(struct admin_screen *screen, const char *format, ...)
 {
     struct admin_text plain;
     ADMIN_FORMAT(plain.text, format);
-    char *shown = admin_shown(plain.text);
-    words_print(screen, shown);
-    free(shown);
+    words_print(screen, plain.text);
 }
 
 void admin_screen_item(struct admin_screen *screen, const char *label, const char *text)

@@ -19,7 +19,7 @@ struct admin_screen {
 
 struct admin_screen admin_screen_of(FILE *out);
 
-/* Prints a text as admin_print does, and ends the line. It never breaks a command, so each can be pasted. */
+/* Prints a text, and ends the line. It never breaks a command, so each can be pasted. */
 void admin_screen_text(struct admin_screen *screen, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Does the same with a label and a text, unless the text is empty. */

@@ -132,9 +132,9 @@ static void work_print(const struct admin_status *status, struct admin_screen *s
     admin_status_order_show(status, screen);
     admin_status_progress_show(status, screen);
     if (moves > 0)
-        admin_screen_text(screen,
-                          "running:  %s %s to move; `torc-admin move list` shows the progress",
-                          admin_count(moves).text, moves == 1 ? "vnode is" : "vnodes are");
+        admin_screen_text(screen, "running:  %s %s to move; %s shows the progress",
+                          admin_count(moves).text, moves == 1 ? "vnode is" : "vnodes are",
+                          ADMIN_COMMAND("move list"));
     for (size_t i = 0; i < status->count; i++)
         admin_rebuilds_add(&rebuilds, status->nodes[i].report);
     admin_screen_item(screen, "running:  ", admin_rebuilds_text(&rebuilds).text);
@@ -147,7 +147,8 @@ static void settings_print(const struct admin_config_notes *notes, size_t count_
     for (size_t i = 0; i < notes->count && i < count_max; i++) {
         bool is_last = i + 1 == count_max && notes->count > count_max;
         admin_screen_text(screen, "settings: %s%s", notes->texts[i],
-                          is_last ? "; `torc-admin config get` shows more" : "");
+                          is_last ? admin_text("; %s shows more", ADMIN_COMMAND("config get")).text
+                                  : "");
     }
 }
 

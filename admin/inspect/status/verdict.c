@@ -68,14 +68,14 @@ static void cause_print(const struct admin_verdict *verdict, const struct admin_
                         FILE *out)
 {
     const struct admin_health *health = &verdict->health;
-    admin_print(out, "  %s.\n", cause->title.text);
+    fprintf(out, "  %s.\n", cause->title.text);
     for (int of_effects = 0; of_effects <= 1; of_effects++) {
         for (const struct admin_problem *problem = health->problems;
              problem < health->problems + health->count; problem++) {
             if (admin_causes_of(&verdict->causes, problem) == cause->code &&
                 (problem->code != cause->code) == of_effects)
-                admin_print(out, "    %s%s [%s]\n", of_effects ? "as a result: " : "",
-                            problem->text, admin_code_row(problem->code)->code);
+                fprintf(out, "    %s%s [%s]\n", of_effects ? "as a result: " : "", problem->text,
+                        admin_code_row(problem->code)->code);
         }
     }
 }
@@ -89,10 +89,9 @@ void admin_verdict_print_all(const struct admin_verdict *verdict, FILE *out)
     if (health->left_out > 0)
         (void)fprintf(out, "  and %zu more\n", health->left_out);
     for (size_t i = 0; i < health->note_count; i++)
-        admin_print(out, "  note: %s\n", health->notes[i]);
+        fprintf(out, "  note: %s\n", health->notes[i]);
     for (size_t i = 0; i < json_array_size(verdict->warnings); i++)
-        admin_print(out, "  warning: %s\n",
-                    json_string_value(json_array_get(verdict->warnings, i)));
+        fprintf(out, "  warning: %s\n", json_string_value(json_array_get(verdict->warnings, i)));
 }
 
 /* ---- Folding ---- */
@@ -178,8 +177,9 @@ static void kind_add(const struct admin_verdict *verdict, const struct admin_pro
     }
     admin_text_add(&line->words, "%s", kind->first.text);
     /* Before `init` no shard has a leader, and the advice of the codes is for a cluster that exists. */
+    const struct admin_text advice = admin_code_advice(kind->first.code);
     if (verdict->status->map != NULL && kind->first.advice_at == 0)
-        admin_text_add(&line->words, ". %.*s", (int)strlen(row->advice) - 1, row->advice);
+        admin_text_add(&line->words, ". %.*s", (int)strlen(advice.text) - 1, advice.text);
 }
 
 static void cause_add(const struct admin_verdict *verdict, const struct admin_cause *cause,
@@ -273,8 +273,8 @@ static void item_print(const struct line *head, const struct line *end, size_t r
 void admin_verdict_print(const struct admin_verdict *verdict, size_t rows_max,
                          struct admin_screen *screen)
 {
-#define HINT "`torc-admin status --verbose` shows more"
-    static const struct line longest_hint = {.words = {"and 100 more; " HINT}};
+#define HINT admin_text("%s shows more", ADMIN_COMMAND("status --verbose")).text
+    const struct line longest_hint = {.words = admin_text("and 100 more; %s", HINT)};
     static struct lines lines;
     size_t wanted = 0;
     lines_find(verdict, &lines);
@@ -297,8 +297,8 @@ void admin_verdict_print(const struct admin_verdict *verdict, size_t rows_max,
         item_print(head, line, rows > kept ? rows - kept : 1, screen);
     }
     if (left > 0)
-        admin_screen_text(screen, "  and %zu more; " HINT, left);
+        admin_screen_text(screen, "  and %zu more; %s", left, HINT);
     else if (!all_fit)
-        admin_screen_text(screen, "  " HINT);
+        admin_screen_text(screen, "  %s", HINT);
 #undef HINT
 }

@@ -23,7 +23,7 @@ struct admin_stop_manner {
 
 /*
  * Takes an open view, and refreshes it. While it waits, it prints the reason to standard error. It does not
- * wait after ADMIN_STOP_NEVER. Print the verdict's text with admin_print or admin_fail.
+ * wait after ADMIN_STOP_NEVER.
  */
 void admin_stop_check(struct admin_view *view, const struct admin_stop_subject *subject,
                       struct admin_stop_manner manner, struct admin_stop_verdict *ret_verdict);

@@ -46,16 +46,17 @@ static void print_text(const struct command *command)
                : command->subject.node_count > 1 ? " (nodes "
                                                  : " (node ",
                command->subject.nodes[i], i + 1 == command->subject.node_count ? ")" : "");
-    admin_print(stdout, " %s: %s.\n",
-                verdict->answer == ADMIN_STOP_YES       ? "may stop"
-                : verdict->answer == ADMIN_STOP_NOT_NOW ? "may not stop now"
-                                                        : "cannot stop without an outage",
-                verdict->text);
+    printf(" %s: %s.\n",
+           verdict->answer == ADMIN_STOP_YES       ? "may stop"
+           : verdict->answer == ADMIN_STOP_NOT_NOW ? "may not stop now"
+                                                   : "cannot stop without an outage",
+           verdict->text);
     if (verdict->group_count > 1)
         printf("%u shards forbid the stop.\n", verdict->group_count);
     if (verdict->answer == ADMIN_STOP_NOT_NOW)
-        admin_print(stdout, "%s`torc-admin status` says what is wrong.\n",
-                    command->waits ? "The time of --timeout is over. " : "--wait waits. ");
+        printf("%s%s says what is wrong.\n",
+               command->waits ? "The time of --timeout is over. " : "--wait waits. ",
+               ADMIN_COMMAND("status"));
 }
 
 /* A yes that rests on less than the operator expects must say so. */

@@ -63,13 +63,13 @@ static int conclude(const struct findings *findings)
     fflush(stdout);
     for (size_t i = 0; i < count && i < MISSING_SHOWN_MAX; i++) {
         const json_t *shard = json_array_get(findings->missing, i);
-        admin_print(stderr, "transactions of shard %lld may be missing: %s\n",
-                    admin_json_get_number(shard, "shard"), admin_json_get_text(shard, "why"));
+        fprintf(stderr, "transactions of shard %lld may be missing: %s\n",
+                admin_json_get_number(shard, "shard"), admin_json_get_text(shard, "why"));
     }
     if (count > MISSING_SHOWN_MAX)
         fprintf(stderr, "and those of %zu more shards\n", count - MISSING_SHOWN_MAX);
     if (count > 0)
-        admin_print(stderr, "`torc-admin status` says more\n");
+        fprintf(stderr, "%s says more\n", ADMIN_COMMAND("status"));
     json_decref(findings->txns);
     json_decref(findings->missing);
     return count > 0 ? EXIT_INCOMPLETE : 0;
@@ -187,8 +187,8 @@ int admin_txn_show_main(int argc, char **argv)
     const char *id = argv[1];
     uint64_t number;
     if (!base_hex_read_u64(base_bytes_text(id), &number))
-        return admin_refuse("'%s' is not 16 hexadecimal digits; `torc-admin txn list` has the ids",
-                            id);
+        return admin_refuse("'%s' is not 16 hexadecimal digits; %s has the ids", id,
+                            ADMIN_COMMAND("txn list"));
     code = gather(&line.where, number, &findings);
     if (code != 0)
         return code;

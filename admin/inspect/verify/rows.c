@@ -99,8 +99,8 @@ static void show_progress(struct comparison *run, uint32_t node)
     if (run->out == NULL || admin_now_ms() - run->line_ms < LINE_INTERVAL_MS)
         return;
     run->line_ms = admin_now_ms();
-    admin_print(run->out, "node %u has been reading its rows for %s\n", node,
-                admin_duration(run->line_ms - run->began_ms).text);
+    fprintf(run->out, "node %u has been reading its rows for %s\n", node,
+            admin_duration(run->line_ms - run->began_ms).text);
 }
 
 /* The replicas take turns, so that no view stays unused for long. */

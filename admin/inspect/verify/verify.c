@@ -245,10 +245,9 @@ static void result_print(const struct verify *run)
         printf("each is in the one shard that owns it%s\n",
                json_array_size(run->uncompared) == 0 ? ", and the replicas agree" : "");
     for (size_t i = 0; i < json_array_size(run->uncompared); i++)
-        admin_print(stdout, "rows not compared: %s\n",
-                    json_string_value(json_array_get(run->uncompared, i)));
+        printf("rows not compared: %s\n", json_string_value(json_array_get(run->uncompared, i)));
     for (size_t i = 0; i < flaws; i++)
-        admin_print(stdout, "WRONG: %s\n", json_string_value(json_array_get(run->flaws, i)));
+        printf("WRONG: %s\n", json_string_value(json_array_get(run->flaws, i)));
 }
 
 static int verify(struct admin_view *view, char **, bool json)

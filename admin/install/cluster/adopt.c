@@ -70,8 +70,8 @@ static int key_add(const struct adoption *adoption, const struct net_key *half,
     if (access(adoption->record_path.text, F_OK) == 0 &&
         access_record_find_key(&adoption->record, key.key) == NULL)
         return admin_fail("the cluster no longer admits %s/%s.key, and this command does not bring "
-                          "a revoked key back; `torc-admin access add` would",
-                          adoption->dir, key.name);
+                          "a revoked key back; %s would",
+                          adoption->dir, key.name, ADMIN_COMMAND("access add"));
     const struct admin_access_edit edit = {.add_keys = &key, .add_count = 1};
     const struct admin_outcome outcome = admin_access_send(adoption->map, edit, ret_version);
     if (outcome.status != TORC_OK)
@@ -87,7 +87,7 @@ static int record_keep(struct adoption *adoption, uint64_t version)
     admin_access_survey_fini(&survey);
     adoption->map->access_version = version;
     if (!admin_access_read(adoption->map, &adoption->record))
-        return admin_fail(ADMIN_ACCESS_UNREAD "; run the command again");
+        return admin_fail("%s; run the command again", ADMIN_ACCESS_UNREAD);
     struct base_builder bytes = base_builder_empty(base_allocator_system());
     access_record_encode(&adoption->record, &bytes);
     enum torc_status status = net_small_file_make(
@@ -96,8 +96,8 @@ static int record_keep(struct adoption *adoption, uint64_t version)
     if (status != TORC_OK && status != TORC_EXISTS)
         return admin_fail("%s", admin_why);
     if (!confirmed)
-        admin_print(stderr, "Not all nodes have confirmed the keys yet. `torc-admin access list` "
-                            "shows which have.\n");
+        fprintf(stderr, "Not all nodes have confirmed the keys yet. %s shows which have.\n",
+                ADMIN_COMMAND("access list"));
     return 0;
 }
 

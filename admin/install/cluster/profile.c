@@ -642,9 +642,8 @@ static int keep_own_certificate(struct profile *profile, const struct request *r
 {
     if (request->valid_ms != 0 || (request->hosts == NULL && request->names == NULL))
         return admin_refuse("%s/tls.crt is not from the profile's CA, so this command cannot renew "
-                            "it; nothing was changed. Get a new one " OWN_HELP
-                            "`torc-admin cluster invite`. " REPLACE_HELP,
-                            profile->dir);
+                            "it; nothing was changed. Get a new one " OWN_HELP "%s. " REPLACE_HELP,
+                            profile->dir, ADMIN_COMMAND("cluster invite"));
     if (read_other_files(profile) != 0)
         return 2;
     struct tls_context *context = admin_review_load(&profile->invite, profile->dir, admin_why);
@@ -680,11 +679,11 @@ static void warn_of_unresolved(const char *hosts)
         if (getaddrinfo(plain, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) == 0)
             freeaddrinfo(found);
         else
-            admin_print(stderr,
-                        "warning: the host '%s' does not resolve on this machine. If it is a typo, "
-                        "delete it from the profile's cluster.yaml or names, and run this command "
-                        "with the right name.\n",
-                        host);
+            fprintf(stderr,
+                    "warning: the host '%s' does not resolve on this machine. If it is a typo, "
+                    "delete it from the profile's cluster.yaml or names, and run this command "
+                    "with the right name.\n",
+                    host);
     }
     free(copy);
 }
@@ -700,9 +699,8 @@ static int take_source(struct profile *profile, const struct request *request, b
                             "out");
     /* The last step of that rotation would put its own CA back. */
     if (access(path_of(profile, "rotation-clients").text, F_OK) == 0)
-        return admin_refuse("%s is in the middle of `torc-admin cluster rotate clients`; finish "
-                            "that first",
-                            profile->dir);
+        return admin_refuse("%s is in the middle of %s; finish that first", profile->dir,
+                            ADMIN_COMMAND("cluster rotate clients"));
     return add_requested(profile, request) != 0
                ? 2
                : follow_source(profile, request->valid_ms / BASE_DAY_MS, keeps_old);

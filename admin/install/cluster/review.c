@@ -156,7 +156,7 @@ int admin_review_invite(const struct admin_invite *invite, const struct admin_in
     tls_context_free(context);
     admin_agree_name_cluster(dir, invite->cluster.cluster);
     if (code == 0 && agreed && harm.text[0] != '\0')
-        admin_print(stderr, "warning: %s", harm.text);
+        fprintf(stderr, "warning: %s", harm.text);
     if (code == 0 && !agreed &&
         !admin_review_agree(ADMIN_INTERRUPTS_CLIENTS, "Write the invites?", harm.text))
         code = 1;

@@ -195,7 +195,8 @@ static int resume(const struct command *command, const struct admin_saved *saved
                                           .profile = command->profile,
                                           .saved = saved->first};
     if (admin_init_send(&saved->spec, &sending, reason, sizeof(reason)) != 0)
-        return admin_fail("init: %s.\n" ADMIN_SAVED_HELP, reason, command->profile);
+        return admin_fail("init: %s.\n" ADMIN_SAVED_HELP, reason, ADMIN_COMMAND("replace"),
+                          command->profile);
     report(&saved->spec);
     return 0;
 }

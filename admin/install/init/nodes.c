@@ -145,9 +145,11 @@ int admin_init_nodes(const char *text, uint64_t deadline_ms, struct admin_map_sp
 /* ---- Nodes that are left out ---- */
 
 #define SECOND_CLUSTER_HELP                                                                        \
-    "It may have the data of a cluster with this id, and `init` would then make a second, empty "  \
-    "one. No node has changed. Never run `init` for a node that has lost its data: start the "     \
-    "other nodes, and run `torc-admin status`. "
+    admin_text("It may have the data of a cluster with this id, and `init` would then make a "     \
+               "second, empty one. No node has changed. Never run `init` for a node that has "     \
+               "lost its data: start the other nodes, and run %s. ",                               \
+               ADMIN_COMMAND("status"))                                                            \
+        .text
 
 static bool has_map(const struct admin_map_spec *spec)
 {
@@ -180,10 +182,9 @@ static int seeds_check(const struct admin_map_spec *spec)
         code = admin_discover(&seeds, false /* whole_machines */, admin_now_ms() + SEEDS_WAIT_MS);
         for (size_t i = 0; i < seeds.count && code == 0; i++) {
             if (seeds.found[i].report == NULL)
-                code = admin_fail(
-                    "init: the cluster file's seed %s does not answer. " SECOND_CLUSTER_HELP
-                    "For a new cluster, start that node, or remove it from the seeds",
-                    seeds.found[i].reached);
+                code = admin_fail("init: the cluster file's seed %s does not answer. %sFor a new "
+                                  "cluster, start that node, or remove it from the seeds",
+                                  seeds.found[i].reached, SECOND_CLUSTER_HELP);
         }
     }
     admin_discovery_free(&seeds);
@@ -196,10 +197,9 @@ int admin_init_refuse_left_out(const struct admin_map_spec *spec)
     while (missing <= spec->node_count && spec->nodes[missing - 1].id == missing)
         missing++;
     if (missing <= spec->node_count && !has_map(spec))
-        return admin_fail(
-            "init: node %u is not among the nodes given. " SECOND_CLUSTER_HELP
-            "For a new cluster, format the nodes without numbers, or number them from 1 on",
-            missing);
+        return admin_fail("init: node %u is not among the nodes given. %sFor a new cluster, format "
+                          "the nodes without numbers, or number them from 1 on",
+                          missing, SECOND_CLUSTER_HELP);
     return seeds_check(spec);
 }
 

@@ -126,7 +126,7 @@ int admin_profile_give_up(const char *dir, const struct admin_saved *saved,
     if (holder != NULL)
         return admin_fail("init: node %u of that cluster, at %s, has the map, does not answer, or "
                           "has lost its data directory.\n" ADMIN_SAVED_HELP,
-                          holder->id, holder->address, dir);
+                          holder->id, holder->address, ADMIN_COMMAND("replace"), dir);
     if (outcome == ADMIN_RENEW_UNFIT)
         admin_harm(ADMIN_DELETES_DATA, "The profile forgets its saved map, which no node has.");
     if (!admin_agree("Give it up?"))
@@ -177,11 +177,10 @@ static void warn_of_missing_keys(const struct admin_profile *profile, const stru
         for (int i = 0; i < 2; i++) {
             const struct net_key *key = i == 0 ? &profile->router : &profile->admin;
             if (access_record_find_key(&record, key->bytes) == NULL)
-                admin_print(stderr,
-                            "warning: the cluster does not admit %s/%s.key, and `init` adds keys "
-                            "only to a cluster that has never had any; see `torc-admin access "
-                            "list`\n",
-                            profile->dir, i == 0 ? "router" : "admin");
+                fprintf(stderr,
+                        "warning: the cluster does not admit %s/%s.key, and `init` adds keys only "
+                        "to a cluster that has never had any; see %s\n",
+                        profile->dir, i == 0 ? "router" : "admin", ADMIN_COMMAND("access list"));
         }
     }
     access_record_fini(&record);
@@ -202,8 +201,8 @@ static int await_leaders(const struct admin_target *target, uint64_t step_ms)
         if (flaw.text[0] == '\0')
             return 0;
         if (!admin_wait_next(&wait))
-            return admin_fail("init: the cluster is made, but %s. `torc-admin status` says more",
-                              flaw.text);
+            return admin_fail("init: the cluster is made, but %s. %s says more", flaw.text,
+                              ADMIN_COMMAND("status"));
         admin_wait_say(&wait, "waiting: %s", flaw.text);
     }
 }
@@ -246,7 +245,7 @@ static void print_password_advice(const char *dir)
            "changed, or came with a restore.\nWrite the present password into that file. Or make "
            "the file's password the only one, which locks out clients with any other:\n",
            password.text);
-    admin_print(stdout, "  `torc-admin user set default on --password-file %s`\n", password.text);
+    printf("  %s\n", ADMIN_COMMAND("user set default on --password-file %s", password.text));
 }
 
 /* A node's pod has no router, and the tool's pod has only a part of the profile, at a path that no client has. */

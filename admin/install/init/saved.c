@@ -66,10 +66,11 @@ int admin_saved_read(const char *profile, const struct wire_id *cluster,
         memcmp(&ret_saved->spec.cluster, cluster, sizeof(*cluster)) == 0)
         return 0;
     admin_saved_free(ret_saved);
-    return admin_refuse("%s/" ADMIN_SAVED_FILE " cannot be read, is damaged, or is of another "
-                        "cluster. If `torc-admin status` finds the cluster, `init` is not needed; "
-                        "otherwise put the file back from a copy of the profile",
-                        profile);
+    return admin_refuse(
+        "%s/" ADMIN_SAVED_FILE
+        " cannot be read, is damaged, or is of another cluster. If %s finds the cluster, `init` is "
+        "not needed; otherwise put the file back from a copy of the profile",
+        profile, ADMIN_COMMAND("status"));
 }
 
 int admin_saved_remove(const char *profile)

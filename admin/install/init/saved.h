@@ -11,10 +11,10 @@
 #include "admin/install/init/map.h"
 
 #define ADMIN_SAVED_FILE "first-map"
-/* A format that takes the profile's directory. */
+/* A format that takes the command `replace` and the profile's directory. */
 #define ADMIN_SAVED_HELP                                                                           \
     "The profile has the initial configuration of its cluster, and `init` sends no other one. A "  \
-    "node that has lost its data needs `torc-admin replace`. Only if that cluster is gone "        \
+    "node that has lost its data needs %s. Only if that cluster is gone "                          \
     "for good, "                                                                                   \
     "or has never served: empty the directories of all nodes, delete %s/" ADMIN_SAVED_FILE         \
     ", and run `init` again"

@@ -65,9 +65,10 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
         lost += !answers[i].initialised;
         if (!answers[i].initialised)
             admin_append(reason, reason_size,
-                         "\n  node %u at %s has no map: if it belonged to that cluster, its data "
-                         "was lost. " ADMIN_LOST_HELP ".",
-                         spec->nodes[i].id, spec->nodes[i].address);
+                         "\n"
+                         "  node %u at %s has no map: if it belonged to that cluster, its data was "
+                         "lost. %s.",
+                         spec->nodes[i].id, spec->nodes[i].address, ADMIN_LOST_HELP);
     }
     if (lost == 0)
         admin_append(reason, reason_size,

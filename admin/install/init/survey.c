@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "admin/client/births.h"
 #include "admin/client/call.h"
 #include "admin/client/target.h"
@@ -95,11 +95,13 @@ bool admin_survey_has_old_node(const struct admin_map_spec *spec,
         const uint32_t level = answer->initialised ? answer->level : answer->level_max;
         if (answer->status != TORC_OK || level >= TORC_LEVEL_SERVED)
             continue;
-        admin_store(
-            ret_text, text_size, "node %u at %s is below feature level %d. %s. No node has changed",
-            spec->nodes[i].id, spec->nodes[i].address, TORC_LEVEL_SERVED,
-            answer->initialised ? "It is part of a cluster, which `torc-admin upgrade` raises"
-                                : "Start a newer torc-shard there");
+        admin_store(ret_text, text_size,
+                    "node %u at %s is below feature level %d. %s. No node has changed",
+                    spec->nodes[i].id, spec->nodes[i].address, TORC_LEVEL_SERVED,
+                    answer->initialised ? admin_text("It is part of a cluster, which %s raises",
+                                                     ADMIN_COMMAND("upgrade"))
+                                              .text
+                                        : "Start a newer torc-shard there");
         return true;
     }
     return false;
@@ -160,8 +162,8 @@ static bool node_flaw(const struct admin_map_spec *spec, uint32_t at,
     else if (answer->heard_node != 0 && !will_be_asked(spec, answers, answer->heard_node))
         admin_store(buffer, buffer_size,
                     "it has no map, but node %u of this cluster speaks to it: the cluster exists, "
-                    "and this node's data was lost. " ADMIN_LOST_HELP,
-                    answer->heard_node);
+                    "and this node's data was lost. %s",
+                    answer->heard_node, ADMIN_LOST_HELP);
     else
         return false;
     return true;

@@ -102,10 +102,11 @@ static void advise_to_hand_out(const struct admin_rotate *rotation)
         fprintf(rotation->out, "  %s/passwords  for the other users, one on each line\n",
                 folder->profile);
     if (!admin_certificates_rotate(rotation))
-        admin_print(rotation->out,
-                    "WARNING: the routers' certificate is of your own CA, and stays. If its key is "
-                    "lost, get a new key\nand certificate, install them with `torc-admin cluster "
-                    "invite`, and have your CA revoke the old one.\n");
+        fprintf(rotation->out,
+                "WARNING: the routers' certificate is of your own CA, and stays. If its key is "
+                "lost, get a new key\n"
+                "and certificate, install them with %s, and have your CA revoke the old one.\n",
+                ADMIN_COMMAND("cluster invite"));
 }
 
 /* ---- Step 2 ---- */
@@ -172,9 +173,11 @@ static int delete_old(struct admin_rotate *rotation)
               rotation->out);
     if (!admin_agree("End the rotation anyway?"))
         return 1;
-    if (admin_passwords_print_foreign(
-            rotation, "These users have no password, or one that this rotation has not made. Check "
-                      "them with `torc-admin user list`:\n") != 0 ||
+    if (admin_passwords_print_foreign(rotation,
+                                      admin_text("These users have no password, or one that this "
+                                                 "rotation has not made. Check them with %s:\n",
+                                                 ADMIN_COMMAND("user list"))
+                                          .text) != 0 ||
         admin_certificates_retire(rotation) != 0)
         return 1;
     if (admin_certificates_rotate(rotation))

@@ -397,9 +397,8 @@ static int check_refused(struct admin_rotate *rotation)
     need_callers(rotation, visit_trusting_old, &keys);
     const struct admin_access_edit back = revocation_of(rotation, &keys);
     for (size_t i = 0; i < back.revoke_count; i++)
-        admin_rotate_wait_for(rotation,
-                              "somebody has added an old key again: `torc-admin access revoke %s`",
-                              back.revoke_names[i]);
+        admin_rotate_wait_for(rotation, "somebody has added an old key again: %s",
+                              ADMIN_COMMAND("access revoke %s", back.revoke_names[i]));
     /* Silence proves nothing: the node must say that it refuses the key. */
     probe_all(rotation, &keys.old[CLUSTER], &keys.new[CLUSTER].public_half, results);
     for (uint32_t at = 0; at < rotation->map.node_count; at++) {
@@ -424,9 +423,10 @@ static int list_others(struct admin_rotate *rotation)
         if (is_among(&record->keys[i], keys.new))
             continue;
         if (count++ == 0)
-            admin_print(rotation->out,
-                        "These access keys stay. Run `torc-admin access revoke NAME` for each that "
-                        "you do not know, or that was lost too:\n");
+            fprintf(rotation->out,
+                    "These access keys stay. Run %s for each that you do not know, or that was "
+                    "lost too:\n",
+                    ADMIN_COMMAND("access revoke NAME"));
         fprintf(rotation->out, "  %s (%s)\n", record->keys[i].name,
                 access_role_name(record->keys[i].role));
     }

@@ -211,7 +211,7 @@ static int print_users(const struct admin_rotate *rotation, const char *title,
     for (uint32_t at = 0; at < record->user_count && code == 0; at++) {
         struct acl_user *user = user_at(record, at);
         if (is_listed(&passwords, user)) {
-            admin_print(rotation->out, "%s", count++ == 0 ? title : "");
+            fprintf(rotation->out, "%s", count++ == 0 ? title : "");
             fprintf(rotation->out, "  %s\n", admin_escaped(record->users[at].name).text);
         }
         acl_user_release(user);

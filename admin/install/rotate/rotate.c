@@ -30,8 +30,9 @@ static void print_next(const struct command *command)
     struct admin_text without = {""};
     for (size_t i = 0; i < rotation->without.count; i++)
         admin_text_add(&without, " --without %s", rotation->without.items[i]);
-    admin_print(rotation->out, "Then run `torc-admin cluster rotate %s%s%s`.\n", kind->name,
-                kind->steps[taken].show != NULL ? " --finish" : "", without.text);
+    fprintf(rotation->out, "Then run %s.\n",
+            ADMIN_COMMAND("cluster rotate %s%s%s", kind->name,
+                          kind->steps[taken].show != NULL ? " --finish" : "", without.text));
 }
 
 static int refuse_unsafe(const struct command *command)
@@ -41,7 +42,7 @@ static int refuse_unsafe(const struct command *command)
     admin_fail("step %u of %u is not safe yet, so nothing was changed:", rotation->folder.taken + 1,
                command->kind->step_count);
     for (size_t i = 0; i < count && i < OBSTACLES_SHOWN_MAX; i++)
-        admin_print(stderr, "  %s\n", json_string_value(json_array_get(rotation->obstacles, i)));
+        fprintf(stderr, "  %s\n", json_string_value(json_array_get(rotation->obstacles, i)));
     if (count > OBSTACLES_SHOWN_MAX)
         fprintf(stderr, "  and %zu more\n", count - OBSTACLES_SHOWN_MAX);
     fputs("To lock out a machine or a program instead, add --without HOST, or --without KEY with "
@@ -77,8 +78,8 @@ static int take_next(struct command *command)
         return admin_refuse("%s is of a newer torc-admin; continue with that one",
                             rotation->folder.own);
     if (rotation->finishes && number == 1)
-        return admin_refuse("no rotation is under way; `torc-admin cluster rotate %s` begins one",
-                            kind->name);
+        return admin_refuse("no rotation is under way; %s begins one",
+                            ADMIN_COMMAND("cluster rotate %s", kind->name));
     const struct admin_rotate_step *step = &kind->steps[number - 1];
     int code = await_safe(command, step);
     if (code != 0)

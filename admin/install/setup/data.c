@@ -31,10 +31,10 @@ int admin_setup_data_check_level(const char *dir)
             TORC_OK ||
         superblock.node == 0 || superblock.feature_level >= TORC_LEVEL_SERVED)
         return 0;
-    return admin_refuse("nothing was stopped: %s has feature level %u, and this version serves "
-                        "only from level %d on. " ADMIN_LEVEL_HELP
-                        ". `torc-setup stop` and `torc-setup start` work at every level",
-                        dir, superblock.feature_level, TORC_LEVEL_SERVED, TORC_LEVEL_SERVED);
+    return admin_refuse(
+        "nothing was stopped: %s has feature level %u, and this version serves only from level %d "
+        "on. %s. `torc-setup stop` and `torc-setup start` work at every level",
+        dir, superblock.feature_level, TORC_LEVEL_SERVED, ADMIN_LEVEL_HELP);
 }
 
 bool admin_setup_data_is_empty(const char *dir)

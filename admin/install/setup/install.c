@@ -151,8 +151,8 @@ static int check_move(const struct install *install, const struct step *step)
         return 0;
     return admin_refuse("the cluster looks for %s at port %u, and would not find it at %u. For the "
                         "port of Redis clients, give --resp-port. To move the node, give --force, "
-                        "restart it, and run `torc-admin node address`, one machine at a time",
-                        node->name, before, port);
+                        "restart it, and run %s, one machine at a time",
+                        node->name, before, port, ADMIN_COMMAND("node address"));
 }
 
 /* Whether this machine's processes had the port before this run. */

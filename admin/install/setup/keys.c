@@ -319,9 +319,8 @@ static int check_certificate(const struct plan *plan, uint64_t *ret_expiry_ms)
     int code = 0;
     if (is_new && (fresh == NULL || !admin_review_is_usable(fresh, text)))
         code = admin_refuse("routers cannot serve with the invite's certificate, so nothing was "
-                            "changed: %s. `torc-admin cluster cert` and `cluster invite` write new "
-                            "invites",
-                            text);
+                            "changed: %s. %s and `cluster invite` write new invites",
+                            text, ADMIN_COMMAND("cluster cert"));
     else if (is_new)
         code = compare_certificates(plan, &both, fresh);
     if (code == 0 && fresh != NULL)

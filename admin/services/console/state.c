@@ -26,17 +26,15 @@ enum { MOVES_SHOWN_MAX = 64 };
 
 json_t *admin_console_text(const char *text)
 {
-    char *shown = admin_shown(text);
-    json_t *json = json_string(shown);
+    json_t *json = json_string(text);
     if (json == NULL) {
-        char *escaped = calloc(4 * strlen(shown) + 1, 1), *end = escaped;
+        char *escaped = calloc(4 * strlen(text) + 1, 1), *end = escaped;
         TORC_ASSERT(escaped != NULL);
-        for (const unsigned char *at = (unsigned char *)shown; *at != '\0'; at++)
+        for (const unsigned char *at = (unsigned char *)text; *at != '\0'; at++)
             end += snprintf(end, 5, *at < 128 ? "%c" : "\\x%02x", *at);
         json = json_string(escaped);
         free(escaped);
     }
-    free(shown);
     return json;
 }
 
@@ -198,10 +196,7 @@ static void balancing_add(json_t *state, const struct admin_view *view)
         json_array_append_new(decisions, admin_decision_json(&balancing->decisions[i]));
     ADMIN_JSON_SET(state, "decisions", decisions, "balanced_by",
                    cluster_measure_name(balancing->by));
-    json_t *balancer = admin_balancer_json(&view->status);
-    if (json_is_object(balancer))
-        ADMIN_JSON_SET(balancer, "text", admin_console_text(field_text(balancer, "text")));
-    ADMIN_JSON_SET(state, "balancer", balancer);
+    ADMIN_JSON_SET(state, "balancer", admin_balancer_json(&view->status));
 }
 
 static json_t *order_json(const struct admin_view *view)
@@ -210,7 +205,6 @@ static json_t *order_json(const struct admin_view *view)
     if (json_is_object(order)) {
         admin_status_progress_json_add(order, &view->status);
         ADMIN_JSON_SET(order, "is_under_way", cluster_order_is_under_way(&view->map.order));
-        ADMIN_JSON_SET(order, "text", admin_console_text(field_text(order, "text")));
         ADMIN_JSON_SET(order, "hint",
                        admin_console_text(admin_status_order_hint(&view->map.order).text));
     }
@@ -225,12 +219,14 @@ static json_t *problem_json(const struct admin_problem *problem)
     while (size > 0 && strchr(" .:;", problem->text[size - 1]) != NULL)
         size--;
     struct admin_text finding = admin_text("%.*s", (int)size, problem->text);
-    const char *advice = problem->advice_at != 0 ? problem->text + problem->advice_at : row->advice;
+    const struct admin_text advice = problem->advice_at != 0
+                                         ? admin_text("%s", problem->text + problem->advice_at)
+                                         : admin_code_advice(problem->code);
     return ADMIN_JSON("code", row->code, "node",
                       admin_json_number(problem->node != ADMIN_NO_NODE, problem->node), "shard",
                       admin_json_number(problem->group != ADMIN_NO_GROUP, problem->group), "health",
                       admin_health_name(problem->state), "text", admin_console_text(finding.text),
-                      "advice", admin_console_text(advice), "manual", row->manual);
+                      "advice", admin_console_text(advice.text), "manual", row->manual);
 }
 
 static void verdict_add(json_t *state, const struct admin_status *status)
@@ -260,16 +256,6 @@ static void routers_add(json_t *state, const struct admin_status *status)
     ADMIN_JSON_SET(state, "routers", admin_routers_json(&routers), "knows_all_routers",
                    routers.is_complete, "clients", admin_clients_json(status, &routers));
     admin_routers_free(&routers);
-}
-
-static json_t *pacing_json(const struct admin_status *status)
-{
-    json_t *list = admin_pacing_json(status);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        json_t *item = json_array_get(list, i);
-        ADMIN_JSON_SET(item, "text", admin_console_text(field_text(item, "text")));
-    }
-    return list;
 }
 
 static void settings_add(json_t *state, const struct admin_status *status)
@@ -312,7 +298,7 @@ json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
     verdict_add(state, &view->status);
     routers_add(state, &view->status);
     ADMIN_JSON_SET(state, "machines", admin_machines_json(&view->status), "pacing",
-                   pacing_json(&view->status));
+                   admin_pacing_json(&view->status));
     settings_add(state, &view->status);
     balancing_add(state, view);
     ADMIN_JSON_SET(state, "order", order_json(view));

@@ -13,7 +13,7 @@
  * this. The caller releases the result. */
 json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms);
 
-/* Returns a text as admin_print would show it. If it is not UTF-8, bytes above 127 become \xNN. */
+/* Returns a text as a JSON string. If it is not UTF-8, bytes above 127 become \xNN. */
 json_t *admin_console_text(const char *text);
 
 /* Turns the problems into notes if all of them are only the work of the order that is under way. */

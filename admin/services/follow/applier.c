@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "admin/services/follow/effect.h"
 #include "admin/services/follow/scope.h"
 #include "admin/services/follow/sweep.h"
@@ -118,7 +118,10 @@ static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
         "the source's command %s cannot be applied: %s. %s%s%s the source's clients from "
         "sending such commands, and add --restart, which takes a new snapshot",
         applier->last.text, shown.text,
-        can_raise ? "Raise the limit with `torc-admin limits`, and run this command again. " : "",
+        can_raise ? admin_text("Raise the limit with %s, and run this command again. ",
+                               ADMIN_COMMAND("limits"))
+                        .text
+                  : "",
         has_keys ? "To continue without the key, add --exclude PATTERN. " : "",
         can_raise || has_keys ? "Or stop" : "Stop");
     return ADMIN_FOLLOW_STOPPED;

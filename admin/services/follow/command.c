@@ -94,8 +94,9 @@ static int options_check(struct command *command, size_t count, size_t address_c
     if (command->follows && command->finishes)
         return admin_refuse("run --follow first, and --finish as another command beside it");
     if (count == 0 && !command->finishes)
-        return admin_refuse("name an address such as redis://HOST:6379, or RDB files; `torc-admin "
-                            "import --help` has examples");
+        return admin_refuse(
+            "name an address such as redis://HOST:6379, or RDB files; %s has examples",
+            ADMIN_COMMAND("import --help"));
     if ((command->follows || command->finishes) && count > address_count)
         return admin_refuse("--follow and --finish take an address such as redis://HOST:6379, and "
                             "no file");

@@ -18,11 +18,10 @@ static int difference_report(struct finish *finish, const char *difference)
     int code = admin_finish_quiet_check(finish);
     if (code != 0 || finish->has_saved)
         return code;
-    return admin_fail(
-        "the two sides differ: %s. " CLOSED ". A script that turns replication off "
-        "can cause that. Run the follower with --restart, which takes a new snapshot. "
-        "Or accept the difference with `torc-admin loading end`",
-        difference);
+    return admin_fail("the two sides differ: %s. " CLOSED
+                      ". A script that turns replication off can cause that. Run the follower with "
+                      "--restart, which takes a new snapshot. Or accept the difference with %s",
+                      difference, ADMIN_COMMAND("loading end"));
 }
 
 /* ---- Functions ---- */

@@ -100,10 +100,10 @@ static enum admin_follow_outcome refusal_report(struct copier *copier,
             reason.text);
     else
         site->trouble = admin_text(
-            "the key \"%s\" in database %u cannot be copied: %s. If a limit is the reason, "
-            "raise it with `torc-admin limits`. Or add --exclude PATTERN, and run this "
-            "command again",
-            admin_source_show(key.text).text, copier->database, reason.text);
+            "the key \"%s\" in database %u cannot be copied: %s. If a limit is the reason, raise "
+            "it with %s. Or add --exclude PATTERN, and run this command again",
+            admin_source_show(key.text).text, copier->database, reason.text,
+            ADMIN_COMMAND("limits"));
     return ADMIN_FOLLOW_STOPPED;
 }
 

@@ -93,9 +93,9 @@ static int copier_await(struct finish *finish, bool wants_quiet)
         if (admin_is_interrupted())
             return admin_fail("interrupted. " CLOSED);
         if (now_ms - moved_ms > STALL_MS)
-            return admin_fail(
-                "the cluster's copy may be stale, and has got no key for 30 s. Does "
-                "`import --follow` still run? `torc-admin status` may say more. " CLOSED);
+            return admin_fail("the cluster's copy may be stale, and has got no key for 30 s. Does "
+                              "`import --follow` still run? %s may say more. " CLOSED,
+                              ADMIN_COMMAND("status"));
         if (now_ms - told_ms < CLOSE_MS)
             continue;
         const char *trouble = now_ms - moved_ms >= CLOSE_MS / 2
@@ -131,8 +131,8 @@ static int follower_await(struct finish *finish, bool wants_quiet)
         if (now_ms - moved_ms > STALL_MS)
             return admin_fail(
                 "the cluster lacks the last %s of the source's writes, and has got none for 30 s. "
-                "Does `import --follow` still run? `torc-admin status` may say more. " CLOSED,
-                admin_bytes(left).text);
+                "Does `import --follow` still run? %s may say more. " CLOSED,
+                admin_bytes(left).text, ADMIN_COMMAND("status"));
         if (now_ms - told_ms >= CLOSE_MS) {
             const char *trouble = now_ms - moved_ms >= CLOSE_MS / 2
                                       ? admin_finish_follower_trouble(finish->site.view)
@@ -400,7 +400,8 @@ static int run(struct finish *finish)
         return admin_loading_refuse(map->settings.loading, "changed");
     int code = admin_finish_position_read(finish, &has_answered);
     if (code == 0 && !has_answered)
-        code = admin_fail("%s; `torc-admin status` may say more", finish->site.trouble.text);
+        code =
+            admin_fail("%s; %s may say more", finish->site.trouble.text, ADMIN_COMMAND("status"));
     if (code == 0)
         code = admin_finish_source_open(finish);
     if (code == 0)

@@ -54,11 +54,12 @@ int admin_finish_look(const struct finish *finish, struct finish_primary *primar
                           status == TORC_DENIED ? ". " SAME_OPTIONS : "");
     const struct base_bytes info = reply.text;
     if (!base_word_is(admin_source_info_text(info, "role"), "master"))
-        return admin_fail(
-            "%s is no primary. %s", primary->source.name,
-            finish->count > 1
-                ? FAILOVER_ADVICE
-                : "Name the primary, as in `torc-admin import redis://HOST:PORT --finish`");
+        return admin_fail("%s is no primary. %s", primary->source.name,
+                          finish->count > 1
+                              ? FAILOVER_ADVICE
+                              : admin_text("Name the primary, as in %s",
+                                           ADMIN_COMMAND("import redis://HOST:PORT --finish"))
+                                    .text);
     const struct admin_audit_look counts = admin_audit_look_of(info);
     struct finish_look look = {
         .at_ms = at_ms,
@@ -131,10 +132,9 @@ static int unreachable_report(const struct finish *finish, enum torc_status stat
     /* A server that misses a client certificate may just reset the connection. */
     if (finish->wish->source.tls != NULL)
         admin_text_add(error, ". " SAME_OPTIONS);
-    return admin_fail("%s. " CLOSED
-                      ", since only the source can confirm that no write is missing. If the source "
-                      "is gone for good, `torc-admin loading end` opens the cluster as it is",
-                      error->text);
+    return admin_fail("%s. " CLOSED ", since only the source can confirm that no write is missing. "
+                      "If the source is gone for good, %s opens the cluster as it is",
+                      error->text, ADMIN_COMMAND("loading end"));
 }
 
 /* Logs in as the follower does, which also accepts a certificate for the host of its command line. */
@@ -276,8 +276,9 @@ static int missing_snapshot_report(struct admin_view *view)
         return admin_fail("the cluster does not have the snapshot yet, and the follower has "
                           "stopped: %s. " CLOSED,
                           trouble);
-    return admin_fail("the cluster does not have the snapshot yet. Keep the writers running "
-                      "until `torc-admin status` says that it has caught up");
+    return admin_fail("the cluster does not have the snapshot yet. Keep the writers running until "
+                      "%s says that it has caught up",
+                      ADMIN_COMMAND("status"));
 }
 
 static uint64_t import_id_of(const struct admin_follow_position *position)

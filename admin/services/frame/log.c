@@ -1,7 +1,5 @@
 #include "admin/services/frame/log.h"
 
-#include <stdlib.h>
-
 #include "admin/cli/report.h"
 #include "lib/base/log_queue.h"
 
@@ -13,11 +11,9 @@ enum {
 
 void admin_service_log(enum base_log_level level, const char *event, const char *format, ...)
 {
-    char plain[BASE_LOG_LINE_SIZE_MAX];
-    ADMIN_FORMAT(plain, format);
-    char *text = admin_shown(plain);
+    char text[BASE_LOG_LINE_SIZE_MAX];
+    ADMIN_FORMAT(text, format);
     base_log(level, event, "text=%s", admin_quoted(base_bytes_text(text), QUOTED_SIZE).text);
-    free(text);
 }
 
 bool admin_service_warning_is_due(uint64_t *last_ms)

@@ -8,8 +8,7 @@
 
 #include "lib/base/log.h"
 
-/* `event` needs a row in lib/base/events.def. `format` makes the text, whose commands are completed as by
- * admin_print. The text may have any bytes, and is cut if it is too long for a line. */
+/* `event` needs a row in lib/base/events.def. The text may have any bytes, and is cut if it is too long for a line. */
 void admin_service_log(enum base_log_level level, const char *event, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

@@ -1,6 +1,6 @@
 #include "admin/services/frame/nodes.h"
 
-#include "admin/cli/text.h"
+#include "admin/cli/command.h"
 #include "admin/cli/wait.h"
 #include "admin/client/level.h"
 #include "admin/client/status.h"
@@ -24,8 +24,8 @@ void admin_service_await_cluster(const struct admin_target *target, void (*warn)
                               first->report == NULL ? first->reason : "has no map");
         else
             text = admin_text("waiting for the cluster: it has feature level %u, and serves nobody "
-                              "until `torc-admin upgrade` has raised it",
-                              status.map->feature_level);
+                              "until %s has raised it",
+                              status.map->feature_level, ADMIN_COMMAND("upgrade"));
         if (!is_ready && admin_service_warning_is_due(&warned_ms))
             warn(text.text);
         admin_status_free(&status);

@@ -1,5 +1,6 @@
 #include "admin/services/record/claim.h"
 
+#include "admin/cli/command.h"
 #include "admin/data/points/lineage.h"
 #include "ring/cluster/settings.h"
 #include "shard/node/backup/steps.h"
@@ -130,9 +131,9 @@ enum admin_step recorder_claim_check(struct recorder_claim *claim, struct record
     if (history != claim->history && history != head->history &&
         strcmp(settings->archive, context->config.archive) != 0) {
         (void)cut_fail(failure,
-                       "the cluster has a history in another archive, %s. Name that archive, "
-                       "or end that history with `torc-admin history stop`",
-                       settings->archive);
+                       "the cluster has a history in another archive, %s. Name that archive, or "
+                       "end that history with %s",
+                       settings->archive, ADMIN_COMMAND("history stop"));
         return end_with(context, ADMIN_RECORDER_REFUSED);
     }
     claim->history = history;

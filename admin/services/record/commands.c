@@ -36,7 +36,8 @@ static void exit_log(void)
 {
     admin_service_log(BASE_LOG_INFO, "history_exiting",
                       "the history stays on, and the shards keep their journals for the next "
-                      "recorder. `torc-admin history stop` ends it");
+                      "recorder. %s ends it",
+                      ADMIN_COMMAND("history stop"));
 }
 
 static int record(struct recorder_order *order, const struct admin_target_options *where)
@@ -218,10 +219,9 @@ static int stop(struct admin_view *view)
     if (admin_is_json)
         admin_json_print(ADMIN_JSON("stopped", was_on, "archive", was_on ? archive : NULL));
     else if (was_on)
-        admin_print(stdout,
-                    "The history is stopped: the shards drop their journals, and the recorder "
-                    "exits.\nThe points in %s can still be restored.\n",
-                    archive);
+        printf("The history is stopped: the shards drop their journals, and the recorder "
+               "exits.\nThe points in %s can still be restored.\n",
+               archive);
     else
         puts("The cluster has no history.");
     return 0;

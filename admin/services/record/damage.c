@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "admin/cli/command.h"
 #include "lib/base/assert.h"
 
 void recorder_damage_fini(struct recorder_damage *damage)
@@ -88,8 +89,8 @@ static void round_take(struct recorder_damage *damage, const struct admin_histor
     if (round->damaged_count > damage->damaged_count && !damage->is_healing)
         recorder_note(damage->context, "history_archive_damaged", true,
                       "%s. Damaged or missing objects of earlier points: %" PRIu64
-                      ". `torc-admin history check` lists the times that can be restored",
-                      round->text, round->damaged_count);
+                      ". %s lists the times that can be restored",
+                      round->text, round->damaged_count, ADMIN_COMMAND("history check"));
     damage->is_verified = true;
     damage->verified_us = damage->context->client.now_us;
     damage->inherited_age_ms = 0;

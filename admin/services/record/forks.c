@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "admin/cli/command.h"
 #include "ring/cluster/settings.h"
 
 enum {
@@ -95,7 +96,9 @@ static void notice_heed(struct recorder_forks *forks, struct recorder_context *c
     if (counts && !context->status.is_superseded)
         recorder_note(context, "history_forked", true,
                       "a standby of this cluster was promoted, so %s",
-                      can_close ? "this cluster closes. `torc-admin status` says what to do"
+                      can_close ? admin_text("this cluster closes. %s says what to do",
+                                             ADMIN_COMMAND("status"))
+                                      .text
                                 : "two clusters may take writes. Keep clients away from this one");
     context->status.is_superseded = counts || is_closed;
     /* Another mark keeps clients out too, until its command ends it. */

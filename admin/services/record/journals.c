@@ -2,6 +2,7 @@
  * Reads the journals of a node's shards from their last positions on, and collects their names. The keys of a GET
  * ascend, so a journal's head comes before its full rows, although its open row follows them in the stream.
  */
+#include "admin/cli/command.h"
 #include "admin/services/record/changes_int.h"
 #include "ring/token.h"
 
@@ -92,8 +93,8 @@ enum admin_step recorder_journals_take(struct recorder_changes *changes, struct 
         shard->is_covered = false;
         shard->is_unreadable = true;
         recorder_note(changes->try.context, "history_journal_damaged", true,
-                      "the journal of shard %u on node %u cannot be read; run `torc-admin verify`",
-                      shard->id, lane->reader.node);
+                      "the journal of shard %u on node %u cannot be read; run %s", shard->id,
+                      lane->reader.node, ADMIN_COMMAND("verify"));
     }
     return ADMIN_GOES_ON;
 }

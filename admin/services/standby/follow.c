@@ -117,7 +117,7 @@ static int retry(struct follower *follower, const char *trouble)
 /* ---- Becoming a standby ---- */
 
 #define NO_POINT  "the archive has no point yet; `history record` stores them"
-#define NO_LEADER "a shard has no leader; `torc-admin status` says more"
+#define NO_LEADER admin_text("a shard has no leader; %s says more", ADMIN_COMMAND("status")).text
 
 static int ask(struct follower *follower, const struct admin_history_head *head, uint64_t keys)
 {
@@ -136,8 +136,8 @@ static int ask(struct follower *follower, const struct admin_history_head *head,
     if (admin_agree("Make it a standby of that cluster?"))
         return GOES_ON;
     if (follower->was_standby)
-        admin_print(stderr,
-                    "`torc-admin standby promote --as-is` opens it with its present keys.\n");
+        fprintf(stderr, "%s opens it with its present keys.\n",
+                ADMIN_COMMAND("standby promote --as-is"));
     return 2;
 }
 
@@ -163,7 +163,9 @@ static int check(struct follower *follower)
     if (keys == UINT64_MAX)
         return retry(follower, NO_LEADER);
     if (admin_map_moves_left(site->view.status.map) > 0)
-        return retry(follower, "vnodes are moving; `torc-admin move list` shows them");
+        return retry(
+            follower,
+            admin_text("vnodes are moving; %s shows them", ADMIN_COMMAND("move list")).text);
     if ((keys > 0 || map->settings.history.id != 0) && !site->input.may_replace) {
         if (ask(follower, &head, keys) != GOES_ON)
             return 2;
@@ -294,7 +296,8 @@ static int turn(struct follower *follower)
         if (has_recovered)
             return admin_refuse(
                 "the cluster is no standby since its recovery, and may have the keys of several "
-                "points. Unless you have promoted it, run `torc-admin standby follow` by hand");
+                "points. Unless you have promoted it, run %s by hand",
+                ADMIN_COMMAND("standby follow"));
         show(follower, "promoted", "");
         admin_site_delete_spool(site);
         return 0;
@@ -395,7 +398,7 @@ static int preview(struct follower *follower, const struct admin_target_options 
         return admin_dry_run_stops();
     }
     uint64_t keys = admin_site_key_count(site);
-    return keys == UINT64_MAX ? admin_fail(NO_LEADER) : ask(follower, &head, keys);
+    return keys == UINT64_MAX ? admin_fail("%s", NO_LEADER) : ask(follower, &head, keys);
 }
 
 int admin_standby_follow_main(int argc, char **argv)

@@ -12,12 +12,12 @@ static int pause_run(struct admin_site *site, const char *archive)
     int code = admin_site_look(site);
     if (code == 0 && site->view.map.settings.mark != WIRE_MARK_PAUSED) {
         if (position->base.number == 0)
-            return admin_fail("the standby has no point yet; `torc-admin status` shows how far its "
-                              "loader is");
+            return admin_fail("the standby has no point yet; %s shows how far its loader is",
+                              ADMIN_COMMAND("status"));
         if ((code = admin_site_equip(site, archive, &newest)) != 0)
             return code;
-        admin_harm(ADMIN_ENDS_PROTECTION,
-                   "The standby loads no further point until `torc-admin standby resume`.");
+        admin_harm(ADMIN_ENDS_PROTECTION, "The standby loads no further point until %s.",
+                   ADMIN_COMMAND("standby resume"));
         if (!admin_agree("Pause the standby?"))
             return 1;
         site->phase = "pausing";
@@ -28,10 +28,9 @@ static int pause_run(struct admin_site *site, const char *archive)
     if (code == 0 && admin_is_json)
         admin_json_print(admin_standby_point_json(position->target));
     else if (code == 0)
-        admin_print(stdout,
-                    "The standby is paused at %s. Clients may read.\n"
-                    "It falls behind until you run `torc-admin standby resume`.\n",
-                    admin_standby_point_text(position->target).text);
+        printf("The standby is paused at %s. Clients may read.\n"
+               "It falls behind until you run %s.\n",
+               admin_standby_point_text(position->target).text, ADMIN_COMMAND("standby resume"));
     return code;
 }
 

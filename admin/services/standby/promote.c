@@ -52,10 +52,10 @@ static void source_tell(struct promotion *promotion)
         base_builder_fini(&bytes);
     }
     if (!promotion->has_told)
-        admin_print(stderr,
-                    "warning: the old source will not close when it returns: %s. When the archive "
-                    "takes writes, run `torc-admin standby promote --archive %s --yes`.\n",
-                    failure, site->archive_name);
+        fprintf(stderr,
+                "warning: the old source will not close when it returns: %s. When the archive "
+                "takes writes, run %s.\n",
+                failure, ADMIN_COMMAND("standby promote --archive %s --yes", site->archive_name));
 }
 
 /* The notice needs the id of the source's history, which the standby's own point has too. */
@@ -254,8 +254,8 @@ static void plan_print(const struct promotion *promotion)
         fprintf(admin_out(), "The standby %s %s.\n", site->standby->is_whole ? "has" : "is loading",
                 admin_standby_point_text(position->target).text);
     if (site->input.reader == NULL)
-        admin_print(admin_out(), "The archive cannot be read, so no later point is loaded: %s.\n",
-                    site->archive_failure);
+        fprintf(admin_out(), "The archive cannot be read, so no later point is loaded: %s.\n",
+                site->archive_failure);
     else if (later_point(promotion) != NULL)
         fprintf(
             admin_out(), "The archive has %s, which %s.\n",
@@ -340,11 +340,9 @@ static void result_print(struct promotion *promotion, bool was_standby,
     } else if (point.number == 0) {
         puts("The cluster is open.");
     } else {
-        admin_print(
-            stdout,
-            "The cluster is open. It has the source's keys as of %s; later writes are lost.\n"
-            "It has no history yet: start `torc-admin history record` with a new archive.\n",
-            admin_standby_point_text(point).text);
+        printf("The cluster is open. It has the source's keys as of %s; later writes are lost.\n"
+               "It has no history yet: start %s with a new archive.\n",
+               admin_standby_point_text(point).text, ADMIN_COMMAND("history record"));
     }
     json_decref(settings);
 }
@@ -373,8 +371,9 @@ static int promote(struct promotion *promotion)
     if (loads && (code = admin_site_equip(site, promotion->archive, &promotion->newest)) != 0)
         return code;
     if (loads && has_no_point)
-        return admin_fail("the standby has loaded no point. Run `torc-admin standby follow` first, "
-                          "or add --as-is to open it with the keys that it had before");
+        return admin_fail("the standby has loaded no point. Run %s first, or add --as-is to open "
+                          "it with the keys that it had before",
+                          ADMIN_COMMAND("standby follow"));
     if (!promotion->empties &&
         admin_loader_check_clocks(site->loader, standby->position.clock) != ADMIN_LOADER_OK)
         return admin_fail("%s", admin_loader_failure(site->loader));

@@ -427,7 +427,8 @@ int admin_site_reopen(struct admin_site *site)
 int admin_site_look(struct admin_site *site)
 {
     if (!cluster_map_is_standby(&site->view.map))
-        return admin_fail("the cluster is no standby; `torc-admin standby follow` makes it one");
+        return admin_fail("the cluster is no standby; %s makes it one",
+                          ADMIN_COMMAND("standby follow"));
     return admin_loader_look(site->loader) == ADMIN_LOADER_OK
                ? 0
                : admin_fail("%s", admin_loader_failure(site->loader));
@@ -511,8 +512,7 @@ void admin_site_mirror(struct admin_site *site, const struct admin_saved_setting
 {
     struct admin_text text;
     if (!admin_settings_copy(source, &site->view, ADMIN_SETTINGS_MIRROR, &text))
-        admin_print(stderr, "warning: some settings of the source are not copied: %s.\n",
-                    text.text);
+        fprintf(stderr, "warning: some settings of the source are not copied: %s.\n", text.text);
 }
 
 /* ---- Points ---- */

@@ -239,12 +239,12 @@ static void unreachable_warn(const struct end *end)
             admin_text_add(&nodes, "%snode %u", count == 1 ? "" : ", ", view->map.nodes[i].id);
     }
     if (count > 0)
-        admin_harm(
-            ADMIN_INTERRUPTS_CLIENTS,
-            "In %s, %s%s %s not answer. If another node fails or stalls during the switch, both "
-            "sites may stay closed for long. `torc-admin status %s %s` says what helps.",
-            end->name, nodes.text, count > LISTED_MAX ? " and others" : "",
-            count == 1 ? "does" : "do", end->option, end->name);
+        admin_harm(ADMIN_INTERRUPTS_CLIENTS,
+                   "In %s, %s%s %s not answer. If another node fails or stalls during the switch, "
+                   "both sites may stay closed for long. %s says what helps.",
+                   end->name, nodes.text, count > LISTED_MAX ? " and others" : "",
+                   count == 1 ? "does" : "do",
+                   ADMIN_COMMAND("status %s %s", end->option, end->name));
 }
 
 static const struct admin_saved_settings *source_settings(const struct handover *handover)
@@ -493,10 +493,9 @@ static void result_print(const struct handover *handover, bool has_switched)
         return;
     }
     if (!has_switched) /* The operator may have exchanged the two names. */
-        admin_print(stdout,
-                    "Nothing was changed: %s is open already, and %s is its standby.\n"
-                    "If you meant the other way, exchange --from and --to.\n",
-                    to->name, from->name);
+        printf("Nothing was changed: %s is open already, and %s is its standby.\n"
+               "If you meant the other way, exchange --from and --to.\n",
+               to->name, from->name);
     else
         printf("%s is open, with all writes of %s, which is a standby now.\n", to->name,
                from->name);
@@ -506,12 +505,12 @@ static void result_print(const struct handover *handover, bool has_switched)
     const char *archive = handover->new_name[0] != '\0' ? handover->new_name
                           : settings->history.id != 0   ? settings->archive
                                                         : "ARCHIVE";
-    admin_print(stdout,
-                "%s these two commands running:\n"
-                "  `torc-admin history record %s %s %s`\n"
-                "  `torc-admin standby follow %s %s %s`\n",
-                has_switched ? "Move the clients, and keep" : "Keep", archive, to->option, to->name,
-                archive, from->option, from->name);
+    printf("%s these two commands running:\n"
+           "  %s\n"
+           "  %s\n",
+           has_switched ? "Move the clients, and keep" : "Keep",
+           ADMIN_COMMAND("history record %s %s %s", archive, to->option, to->name),
+           ADMIN_COMMAND("standby follow %s %s %s", archive, from->option, from->name));
 }
 
 static int switch_run(struct handover *handover)
@@ -534,9 +533,8 @@ static int switch_run(struct handover *handover)
     if (cluster_map_is_standby(standby) && (code = admin_site_look(&to->site)) != 0)
         return code;
     if (!cluster_map_is_standby(standby) || !is_of(to->site.standby, from))
-        return admin_fail(
-            "%s is no standby of %s; `torc-admin standby follow ARCHIVE %s %s` makes it one",
-            to->name, from->name, to->option, to->name);
+        return admin_fail("%s is no standby of %s; %s makes it one", to->name, from->name,
+                          ADMIN_COMMAND("standby follow ARCHIVE %s %s", to->option, to->name));
     handover->point = to->site.standby->position.target;
     to->site.phase = is_retired && !admin_is_dry_run ? "switching" : NULL;
     if (is_retired && (code = admin_site_equip(&to->site, handover->archive,
@@ -555,10 +553,11 @@ static int switch_run(struct handover *handover)
         return 0;
     }
     if (cluster_map_is_standby(source) && !cluster_map_is_superseded(source))
-        admin_print(stderr,
-                    "%s is closed. Run this command again. Or give the switch up with "
-                    "`torc-admin standby promote --as-is %s %s`, unless %s is open.\n",
-                    from->name, from->option, from->name, to->name);
+        fprintf(stderr,
+                "%s is closed. Run this command again. Or give the switch up with %s, unless %s is "
+                "open.\n",
+                from->name,
+                ADMIN_COMMAND("standby promote --as-is %s %s", from->option, from->name), to->name);
     return code;
 }
 

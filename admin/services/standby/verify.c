@@ -56,8 +56,8 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
                     const struct admin_cut_result **ret_result)
 {
     const struct admin_standby *standby = site->standby;
-    const char *failure =
-        "it is never at rest between two points; `torc-admin standby pause` stops it";
+    struct admin_text failure = admin_text("it is never at rest between two points; %s stops it",
+                                           ADMIN_COMMAND("standby pause"));
     struct admin_wait wait = admin_wait_for(CUT_PATIENCE_MS, CUT_RETRY_MS);
     do {
         uint64_t version = site->view.map.settings.version;
@@ -70,7 +70,7 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
             continue;
         *ret_result = admin_cut_take(cut, (struct admin_cut_wish){.hold_ms = ADMIN_HOLD_MS_MAX});
         if ((*ret_result)->outcome != ADMIN_CUT_TAKEN) {
-            failure = (*ret_result)->failure;
+            failure = admin_text("%s", (*ret_result)->failure);
             continue;
         }
         if (admin_site_look(site) != 0)
@@ -79,7 +79,7 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
             admin_cut_map(cut)->settings.version == version)
             return 0;
     } while (admin_site_wait_next(site, &wait));
-    return admin_fail("the standby cannot be read: %s", failure);
+    return admin_fail("the standby cannot be read: %s", failure.text);
 }
 
 static int stored_read(struct verification *run, struct admin_cut *cut)
@@ -149,9 +149,10 @@ static int compare(const struct verification *run, bool json)
     json_decref(result);
     return count == 0 ? 0
                       : admin_fail("%zu vnodes differ from %s: %s%s. To load all keys again, run "
-                                   "`torc-admin standby promote --empty`, and follow again",
+                                   "%s, and follow again",
                                    count, admin_standby_point_text(point).text, list.text,
-                                   count > LISTED_MAX ? " and more" : "");
+                                   count > LISTED_MAX ? " and more" : "",
+                                   ADMIN_COMMAND("standby promote --empty"));
 }
 
 static int verify(struct verification *run, const char *archive, bool json)

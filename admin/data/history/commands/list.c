@@ -300,8 +300,8 @@ static void gaps_print(const struct listing *list)
                text_of(&gap->before).text, reason_of(list, gap, &cause));
     }
     if (list->damaged_points > 0)
-        admin_print(stdout, "`torc-admin history check %s` lists the times that can be restored.\n",
-                    list->source.word);
+        printf("%s lists the times that can be restored.\n",
+               ADMIN_COMMAND("history check %s", list->source.word));
 }
 
 static void deletion_print(const struct listing *list,
@@ -317,8 +317,8 @@ static void deletion_print(const struct listing *list,
     }
     printf("The last complete point before it is %s. This brings the keys back:\n",
            text_of(before).text);
-    admin_print(stdout, "  `torc-admin restore %s --point %" PRIu64 " --missing`\n",
-                list->source.word, before->number);
+    printf("  %s\n", ADMIN_COMMAND("restore %s --point %" PRIu64 " --missing", list->source.word,
+                                   before->number));
     if (before->deleted_keys > 0 && deletion->earlier.number != 0)
         printf("That point has %s deletions too. If they belong to this one, then also restore "
                "--point %" PRIu64 ".\n",

@@ -26,10 +26,10 @@ static int archive_refuse(const char *location)
         return 0;
     int code = admin_history_source_open(&run.source, location, false /* may_be_empty */);
     if (code == 0)
-        code = admin_refuse("%s is the archive of a history, so say which time you want: add --at "
-                            "'10m ago', --at 14:02 or --at latest. `torc-admin history list %s` "
-                            "shows the times, and when keys were deleted",
-                            location, run.source.word);
+        code = admin_refuse(
+            "%s is the archive of a history, so say which time you want: add --at '10m ago', --at "
+            "14:02 or --at latest. %s shows the times, and when keys were deleted",
+            location, ADMIN_COMMAND("history list %s", run.source.word));
     admin_history_source_close(&run.source);
     return code;
 }

@@ -47,13 +47,13 @@ int admin_history_source_open(struct admin_history_source *source, const char *l
     if (source->span.newest > 0)
         return 0;
     if (admin_archive_exists(location))
-        return admin_refuse("%s is a backup of one instant, and not the archive of a history. "
-                            "`torc-admin restore %s` restores it",
-                            location, source->word);
+        return admin_refuse(
+            "%s is a backup of one instant, and not the archive of a history. %s restores it",
+            location, ADMIN_COMMAND("restore %s", source->word));
     return may_be_empty ? 0
                         : admin_refuse("%s has no points of a history. Name the place that "
-                                       "`history record` writes to; `torc-admin status` shows it",
-                                       location);
+                                       "`history record` writes to; %s shows it",
+                                       location, ADMIN_COMMAND("status"));
 }
 
 void admin_history_source_close(struct admin_history_source *source)
@@ -113,8 +113,8 @@ int admin_history_source_fail(struct admin_history_source *source, enum torc_sta
     struct admin_text unharmed = unharmed_describe(source, culprit.point);
     if (source->offers_partial)
         admin_text_add(&unharmed, "--partial brings back the keys that are sound. ");
-    return admin_refuse("%s. %s`torc-admin history check %s` lists all times that can be restored",
-                        failure.text, unharmed.text, source->word);
+    return admin_refuse("%s. %s%s lists all times that can be restored", failure.text,
+                        unharmed.text, ADMIN_COMMAND("history check %s", source->word));
 }
 
 /* ---- Choosing a point ---- */
@@ -192,8 +192,8 @@ static int early_refuse(struct admin_history_source *source,
         return admin_history_source_fail(source, status);
     if (next.number == 0)
         return admin_refuse("%s has no complete point yet: the recorder has not copied all vnodes. "
-                            "`torc-admin status` shows how far it is",
-                            source->location);
+                            "%s shows how far it is",
+                            source->location, ADMIN_COMMAND("status"));
     return admin_refuse("%s is too early: %s can be restored from %s on", moment_text(moment).text,
                         source->location, admin_history_point_text(next.number, next.time_ms).text);
 }

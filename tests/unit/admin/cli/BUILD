@@ -6,6 +6,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         deps = ["//admin/cli"],
     )
     for name in [
+        "command_test",
         "frame_test",
         "decision_test",
         "interrupt_test",

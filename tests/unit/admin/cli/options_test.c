@@ -107,7 +107,7 @@ Test(options, suggestions_name_the_cluster, .init = cr_redirect_stderr)
     char *argv[] = {"status", "--dir=a"};
     cr_assert_eq(admin_options_read(&usage, &cluster, 1, 2, argv, &positional_count), -1);
     cr_assert_str_eq(dir, "a");
-    admin_fail("`torc-admin status`");
+    admin_fail("%s", ADMIN_COMMAND("status"));
     cr_assert_str_eq(admin_said(), "`torc-admin status --dir a`");
 }
 

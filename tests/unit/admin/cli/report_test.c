@@ -6,64 +6,12 @@
 
 #include "admin/cli/wait.h"
 
-/* Checks what admin_print makes of a text. */
-static void expect_print(const char *text, const char *printed)
+/* A message may quote a key or a path, which must stay as it is. */
+Test(report, messages_are_not_rewritten)
 {
-    char *output;
-    size_t size;
-    FILE *out = open_memstream(&output, &size);
-    admin_print(out, "%s", text);
-    fclose(out);
-    cr_assert_str_eq(output, printed);
-    free(output);
-}
-
-/* Commands in a text reach the cluster that this command line names. Other text stays. */
-Test(report, suggested_commands_reach_the_same_cluster)
-{
-    expect_print("`torc-admin status` says more\n", "`torc-admin status` says more\n");
-    admin_cluster_option_add("--dir", "other");
-    admin_cluster_option_add("--dir", "it's here");
-    expect_print("a ` `torc-admin shard remove 4` or `--yes` or `torc-admin status`",
-                 "a ` `torc-admin shard remove 4 --dir 'it'\\''s here'` or `--yes` or "
-                 "`torc-admin status --dir 'it'\\''s here'`");
-    expect_print("`torc-admin dev up --dir x` makes one", "`torc-admin dev up --dir x` makes one");
-    expect_print("`torc-admin hot --dir=x`", "`torc-admin hot --dir=x`");
-    expect_print("`torc-admin key a--dir`", "`torc-admin key a--dir --dir 'it'\\''s here'`");
-    expect_print("`torc-admin not closed", "`torc-admin not closed");
-    admin_cluster_option_add("--nodes", "tcp://10.0.0.1:7380,tcp://10.0.0.2:7380");
-    admin_cluster_option_add("--dir", ".torc"); /* The default needs no option. */
-    expect_print("`torc-admin rebalance`",
-                 "`torc-admin rebalance --nodes tcp://10.0.0.1:7380,tcp://10.0.0.2:7380`");
-    expect_print("`torc-admin dev ps` or `torc-admin init`",
-                 "`torc-admin dev ps` or `torc-admin init`");
-}
-
-/* A shell would take the brackets of an IPv6 address for a pattern. */
-Test(report, suggested_commands_quote_ipv6_addresses)
-{
-    static const char quoted[] = "at [::1]:1: `torc-admin grow 'tcp://[::1]:1' [OPTIONS]`";
-    expect_print("at [::1]:1: `torc-admin grow tcp://[::1]:1 [OPTIONS]`", quoted);
-    expect_print(quoted, quoted);
-}
-
-Test(report, suggested_commands_get_only_options_that_they_take)
-{
-    admin_cluster_option_add("--key-file", "loader.key");
-    admin_cluster_option_add("--profile", "dr");
-    expect_print("`torc-admin standby switch`", "`torc-admin standby switch`");
-    expect_print("`torc-admin cluster invite`", "`torc-admin cluster invite --profile dr`");
-}
-
-/* Users of ./dev read commands of ./dev, in errors too. */
-Test(report, suggested_commands_are_as_typed)
-{
-    setenv("TORC_DEV", "1", 1);
     admin_cluster_option_add("--dir", "x");
-    expect_print("`torc-admin dev ps`, `torc-admin status`, `torc-admin rebalance`",
-                 "`./dev ps --dir x`, `./dev status --dir x`, `./dev admin -- rebalance --dir x`");
-    admin_fail("nothing leads; `torc-admin status` says more");
-    cr_assert_str_eq(admin_said(), "nothing leads; `./dev status --dir x` says more");
+    admin_fail("no key %s", "`torc-admin status`");
+    cr_assert_str_eq(admin_said(), "no key `torc-admin status`");
 }
 
 /* Numbers are formatted for people. */
@@ -109,7 +57,7 @@ Test(report, waits_are_at_least_as_long)
 Test(report, people_and_programs_get_the_same_words, .init = cr_redirect_stderr)
 {
     admin_cluster_option_add("--dir", "my group 1");
-    admin_fail("cannot read group %d; see `torc-admin status`", 2);
+    admin_fail("cannot read group %d; see %s", 2, ADMIN_COMMAND("status"));
     cr_assert_str_eq(admin_said(),
                      "cannot read group 2; see `torc-admin status --dir 'my group 1'`");
     fflush(stderr);

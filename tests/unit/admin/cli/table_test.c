@@ -32,15 +32,3 @@ Test(table, a_table_without_rows_prints_nothing)
     struct admin_table table = admin_table("name");
     cr_assert_str_empty(printed(&table));
 }
-
-Test(table, only_the_commands_of_messages_are_completed)
-{
-    admin_cluster_option_add("--dir", "x");
-    for (int has_messages = 0; has_messages <= 1; has_messages++) {
-        struct admin_table table = admin_table("text");
-        table.has_messages = has_messages;
-        admin_table_row(&table, "`torc-admin hot`");
-        cr_assert_str_eq(printed(&table), has_messages ? "text\n`torc-admin hot --dir x`\n"
-                                                       : "text\n`torc-admin hot`\n");
-    }
-}

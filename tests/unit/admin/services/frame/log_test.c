@@ -18,12 +18,11 @@ static const char *logged(const char *text)
     return strchr(line, ' ') + 1;
 }
 
-Test(service_log, a_text_stays_one_field_and_its_commands_name_the_cluster)
+Test(service_log, a_text_stays_one_field)
 {
-    admin_cluster_option_add("--dir", "here");
     cr_assert_str_eq(logged("\"a\"\nrun `torc-admin verify`"),
                      "level=warn event=history_waits "
-                     "text=\"\\\"a\\\"\\x0arun `torc-admin verify --dir here`\"\n");
+                     "text=\"\\\"a\\\"\\x0arun `torc-admin verify`\"\n");
 }
 
 Test(service_log, a_text_that_is_cut_keeps_its_closing_quote)

@@ -1,0 +1,48 @@
+#include "admin/cli/command.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#define EXPECT(words, built) cr_assert_str_eq(ADMIN_COMMAND(words), "`" built "`")
+
+/* Commands reach the cluster that this command line names. */
+Test(command, suggested_commands_reach_the_same_cluster)
+{
+    EXPECT("status", "torc-admin status");
+    admin_cluster_option_add("--dir", "other");
+    admin_cluster_option_add("--dir", "it's here");
+    EXPECT("shard remove 4", "torc-admin shard remove 4 --dir 'it'\\''s here'");
+    EXPECT("dev up --dir x", "torc-admin dev up --dir x");
+    EXPECT("hot --dir=x", "torc-admin hot --dir=x");
+    EXPECT("key a--dir", "torc-admin key a--dir --dir 'it'\\''s here'");
+    admin_cluster_option_add("--nodes", "tcp://10.0.0.1:7380,tcp://10.0.0.2:7380");
+    admin_cluster_option_add("--dir", ".torc"); /* The default needs no option. */
+    EXPECT("rebalance", "torc-admin rebalance --nodes tcp://10.0.0.1:7380,tcp://10.0.0.2:7380");
+    EXPECT("dev ps", "torc-admin dev ps");
+    EXPECT("init", "torc-admin init");
+}
+
+/* A shell would take the brackets of an IPv6 address for a pattern. */
+Test(command, suggested_commands_quote_ipv6_addresses)
+{
+    EXPECT("grow tcp://[::1]:1 [OPTIONS]", "torc-admin grow 'tcp://[::1]:1' [OPTIONS]");
+    EXPECT("grow 'tcp://[::1]:1' [OPTIONS]", "torc-admin grow 'tcp://[::1]:1' [OPTIONS]");
+}
+
+Test(command, suggested_commands_get_only_options_that_they_take)
+{
+    admin_cluster_option_add("--key-file", "loader.key");
+    admin_cluster_option_add("--profile", "dr");
+    EXPECT("standby switch", "torc-admin standby switch");
+    EXPECT("cluster invite", "torc-admin cluster invite --profile dr");
+}
+
+/* Users of ./dev read commands of ./dev. */
+Test(command, suggested_commands_are_as_typed)
+{
+    setenv("TORC_DEV", "1", 1);
+    admin_cluster_option_add("--dir", "x");
+    EXPECT("dev ps", "./dev ps --dir x");
+    EXPECT("status", "./dev status --dir x");
+    EXPECT("rebalance", "./dev admin -- rebalance --dir x");
+}

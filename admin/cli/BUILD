@@ -13,7 +13,10 @@ cc_library(
         "text.h",
     ],
     visibility = ["//admin:__subpackages__"],
-    deps = ["//lib/base"],
+    deps = [
+        "//lib/base",
+        "//lib/wire:troubles",
+    ],
 )
 
 cc_library(

@@ -141,3 +141,24 @@ struct admin_text admin_command(const char *format, ...)
     fclose(out);
     return admin_text("`%s`", text.text);
 }
+
+static void command_append(char *text, size_t size, const char *words)
+{
+    admin_append(text, size, "%s", ADMIN_COMMAND("%s", words));
+}
+
+struct admin_text admin_worded(const char *sentence, struct wire_reason reason)
+{
+    if (!wire_trouble_has_command(reason.code))
+        return admin_text("%s", sentence);
+    struct admin_text text =
+        admin_text("%.*s", (int)strnlen(sentence, reason.detail_size), sentence);
+    (void)wire_trouble_append_with(text.text, sizeof(text.text), reason.code, reason.subject,
+                                   command_append);
+    return text;
+}
+
+struct admin_text admin_trouble(enum wire_trouble trouble)
+{
+    return admin_worded(wire_trouble_text(trouble), (struct wire_reason){.code = trouble});
+}

@@ -4,16 +4,22 @@
  *
  *     admin_fail("node %u is drained; first run %s", id, ADMIN_COMMAND("node drain %u --cancel", id));
  *
- * A sentence that a node or a core of ring/ has worded is shown as it is.
+ * Nodes and the cores of ring/ name their advice by a code of lib/wire/troubles.def, which admin_worded words.
  */
 #ifndef TORC_ADMIN_CLI_COMMAND_H
 #define TORC_ADMIN_CLI_COMMAND_H
 
 #include "admin/cli/text.h"
+#include "lib/wire/troubles.h"
 
 /* Returns the command in back quotes. The format has the words after "torc-admin". */
 struct admin_text admin_command(const char *format, ...) __attribute__((format(printf, 1, 2)));
 #define ADMIN_COMMAND(...) admin_command(__VA_ARGS__).text
+
+/* Returns the sentence with the commands of this run. Without a code that this version knows, it stays as it is. */
+struct admin_text admin_worded(const char *sentence, struct wire_reason reason);
+/* The same for a code without arguments. */
+struct admin_text admin_trouble(enum wire_trouble trouble);
 
 /* Stores an option that names the cluster. Borrows the texts. */
 void admin_cluster_option_add(const char *name, const char *value);

@@ -80,7 +80,8 @@ int admin_level_require(uint32_t level, uint32_t needed, const char *purpose)
 {
     if (level >= needed)
         return 0;
-    return admin_fail("%s. Nothing was changed", base_level_refusal(level, needed, purpose).text);
+    return admin_fail("%s%s. Nothing was changed", base_level_refusal(level, needed, purpose).text,
+                      admin_trouble(WIRE_TROUBLE_NEEDS_LEVEL).text);
 }
 
 int admin_refuse(const char *format, ...)

@@ -18,12 +18,14 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//admin/cli:text",
         "//lib/base",
         "//lib/monitor",
         "//lib/monitor:clients",
         "//lib/wire:body",
         "//lib/wire:proto",
         "//lib/wire:routers",
+        "//lib/wire:troubles",
         "//ring/cluster:map",
     ],
 )

@@ -31,16 +31,18 @@ static struct admin_outcome node_ask(struct admin_caller *caller, const char *ad
     const struct admin_question question = {address, node, WIRE_TYPE_PLACE, &place->base,
                                             .timeout_ms = timeout_ms};
     struct admin_outcome outcome = {.status = admin_caller_ask(caller, &question, NULL)};
-    const char *text = admin_caller_failure(caller, outcome.status);
+    struct admin_text text = admin_text("%s", admin_caller_failure(caller, outcome.status));
     *ret_leader = 0;
     if (outcome.status == TORC_OK) {
         const Torc__Wire__Result *result = admin_caller_result(caller);
         outcome = (struct admin_outcome){(enum torc_status)result->status, .has_answer = true};
-        text = result->text[0] != '\0' ? result->text : torc_status_text(outcome.status);
+        text =
+            admin_worded(result->text[0] != '\0' ? result->text : torc_status_text(outcome.status),
+                         (struct wire_reason){.code = result->trouble_code});
         *ret_leader = result->leader_node;
     }
     admin_store(outcome.text, sizeof(outcome.text) / 2, "%s",
-                outcome.status == TORC_OK ? "" : text);
+                outcome.status == TORC_OK ? "" : text.text);
     return outcome;
 }
 

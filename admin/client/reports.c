@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/base/slice.h"
+#include "admin/cli/command.h"
 #include "lib/base/version.h"
 #include "paxos/consensus.h"
 #include "ring/cluster/balancing_codec.h"
@@ -75,6 +75,21 @@ static void *keep(struct admin_report_memory *memory, const void *value, size_t 
     return memcpy(take(memory, size), value, size);
 }
 
+/* Returns the sentence with the commands of this run. */
+static const char *worded(struct admin_report_memory *memory, const char *sentence,
+                          struct wire_reason reason)
+{
+    if (sentence[0] == '\0' || !wire_trouble_has_command(reason.code))
+        return sentence;
+    const struct admin_text text = admin_worded(sentence, reason);
+    return keep(memory, text.text, strlen(text.text) + 1);
+}
+#define WORDED(field) .field = worded(memory, from->field, WIRE_REASON_OF(from))
+/* For a message that has only the code. */
+#define TROUBLE                                                                                    \
+    SAME(trouble_code),                                                                            \
+        .trouble = worded(memory, from->trouble, (struct wire_reason){.code = from->trouble_code})
+
 static void *unpack(struct admin_report_memory *memory, const ProtobufCMessageDescriptor *type,
                     const uint8_t *data, size_t size)
 {
@@ -90,11 +105,12 @@ static const struct admin_rebuild *rebuild_read(struct admin_report_memory *memo
                 SAME(catches_up));
 }
 
-static struct admin_move_report move_read(const Torc__Wire__MoveStatus *from)
+static struct admin_move_report move_read(struct admin_report_memory *memory,
+                                          const Torc__Wire__MoveStatus *from)
 {
     return (struct admin_move_report){SAME(vnode),    SAME(state),      SAME(from),
                                       SAME(to),       SAME(sent_bytes), SAME(sent_rows),
-                                      SAME(since_ms), SAME(obstacle),   SAME(differs)};
+                                      SAME(since_ms), WORDED(obstacle), SAME(differs)};
 }
 
 static struct admin_replica_report replica_read(struct admin_report_memory *memory,
@@ -104,8 +120,8 @@ static struct admin_replica_report replica_read(struct admin_report_memory *memo
     struct admin_replica_report replica = {
         SAME(group), SAME(role), SAME(replica), SAME(leader), SAME(serving), SAME(lost),
         SAME(is_new_leader), SAME(decided), SAME(applied), SAME(durable), SAME(floor), SAME(clock),
-        SAME(clock_ahead_ms), SAME(state_hash), SAME(settings_version), SAME(trouble),
-        SAME(change_obstacle), SAME(trouble_code), SAME(contradicted_by), SAME(trouble_since_ms),
+        SAME(clock_ahead_ms), SAME(state_hash), SAME(settings_version), TROUBLE,
+        SAME(change_obstacle), SAME(contradicted_by), SAME(trouble_since_ms),
         SAME(knows_keys), SAME(knows_bytes), SAME(counting), SAME(count_differs), SAME(commits_long),
         SAME(removes_index), SAME(keys), SAME(bytes), SAME(records_bytes), SAME(journal_bytes),
         SAME(writing_ms), SAME(lock_age_ms), SAME(inflight), SAME(lock_coordinator),
@@ -121,7 +137,7 @@ static struct admin_replica_report replica_read(struct admin_report_memory *memo
     (void)cluster_members_read(from->members, from->n_members, &replica.members);
     for (size_t i = 0; i < replica.members.count && i < from->n_catch_up_ms; i++)
         replica.catch_up_ms[replica.catch_up_count++] = from->catch_up_ms[i];
-    LIST(replica.moves, moves, move_read(each));
+    LIST(replica.moves, moves, move_read(memory, each));
     LIST(replica.outages, outages, ((struct admin_outage){each->ms, each->vnodes}));
     return replica;
 }
@@ -227,22 +243,17 @@ static const struct admin_router_table *routers_read(struct admin_report_memory 
         .refused_peer = wire_router_text_fits(from->refused_peer) ? from->refused_peer : "");
 }
 
-/* A follower of 0.23 sends only the text. */
-static bool is_superseded_for_previous_release(const Torc__Wire__ToolReport *from)
-{
-    return base_starts_with(from->trouble, "a replica of the source has become a primary");
-}
-
-static struct admin_tool_report tool_read(const Torc__Wire__ToolReport *from)
+static struct admin_tool_report tool_read(struct admin_report_memory *memory,
+                                          const Torc__Wire__ToolReport *from)
 {
     /* clang-format off */
     return (struct admin_tool_report){
         (enum admin_tool)from->kind, (enum admin_promotion)from->promotion, SAME(phase),
-        SAME(trouble), SAME(age_ms), SAME(interval_ms), SAME(point), SAME(point_ms),
+        WORDED(trouble), SAME(age_ms), SAME(interval_ms), SAME(point), SAME(point_ms),
         SAME(oldest_ms), SAME(lag_bytes), SAME(lag_ms), SAME(promotion_wait_ms), SAME(source),
         SAME(verified_age_ms), SAME(damaged_objects), SAME(keep_ms), SAME(vnodes_missing),
         SAME(catches_up), SAME(is_damaged), SAME(is_unreadable),
-        .is_superseded = from->is_superseded || is_superseded_for_previous_release(from)};
+        SAME(is_superseded)};
     /* clang-format on */
 }
 
@@ -258,7 +269,7 @@ static const struct admin_balancer_report *balancer_read(struct admin_report_mem
                                                          const Torc__Wire__BalancerStatus *from)
 {
     struct admin_balancer_report *balancer =
-        KEEP(admin_balancer_report, SAME(state), SAME(text), SAME(left_ms), SAME(most_per_mille));
+        KEEP(admin_balancer_report, SAME(state), WORDED(text), SAME(left_ms), SAME(most_per_mille));
     if (from != NULL && from->recommendation != NULL) {
         const struct cluster_decision decision = cluster_decision_read(from->recommendation);
         balancer->recommendation = keep(memory, &decision, sizeof(decision));
@@ -269,8 +280,8 @@ static const struct admin_balancer_report *balancer_read(struct admin_report_mem
 static const struct admin_order_status *order_read(struct admin_report_memory *memory,
                                                    const Torc__Wire__OrderStatus *from)
 {
-    return KEEP(admin_order_status, SAME(step), SAME(wait), SAME(text), SAME(number), SAME(subject),
-                SAME(left_percent), SAME(bytes_left), SAME(left_ms), SAME(waited_ms),
+    return KEEP(admin_order_status, SAME(step), SAME(wait), WORDED(text), SAME(number),
+                SAME(subject), SAME(left_percent), SAME(bytes_left), SAME(left_ms), SAME(waited_ms),
                 SAME(is_blocked));
 }
 
@@ -311,17 +322,16 @@ struct admin_node_report *admin_report_decode(const struct base_allocator *alloc
     struct admin_node_report *report = KEEP(
         admin_node_report, SAME(id), SAME(node), SAME(incarnation), SAME(map_version),
         SAME(access_stored_version), SAME(uptime_ms), SAME(replace_after_ms), SAME(host),
-        SAME(zone), SAME(advertise), SAME(trouble), SAME(no_time), SAME(slow_cause),
-        SAME(initialised), SAME(disk_full), SAME(slow), SAME(stopping), SAME(stop_reserved),
-        SAME(refuses_requesters), SAME(refuses_users), SAME(has_unguarded_users),
-        SAME(trouble_code), SAME(hold), SAME(requesters), SAME(processors),
-        SAME(processors_busy_percent), SAME(disk_ms), SAME(link_ms), SAME(slow_wait_ms),
-        SAME(clock_ahead_ms), SAME(disk_size_bytes), SAME(disk_free_bytes), SAME(disk_needed_bytes),
-        SAME(disk_id), SAME(log_bytes), SAME(log_batches), SAME(log_syncs), SAME(commit_us),
-        SAME(scrub_interval_ms), SAME(scrubbed_ms), SAME(scrub_left_bytes), SAME(host_ports),
-        SAME(proxied_nodes), SAME(commit_counts), COUNTER(memory_resident), COUNTER(memory_budget),
-        COUNTER(moves_missing_bytes), COUNTER(rebuilds_missing_bytes), COUNTER(rebuild_rate_max),
-        COUNTER(request_messages), COUNTER(state_calls_unseen),
+        SAME(zone), SAME(advertise), TROUBLE, SAME(no_time), SAME(slow_cause), SAME(initialised),
+        SAME(disk_full), SAME(slow), SAME(stopping), SAME(stop_reserved), SAME(refuses_requesters),
+        SAME(refuses_users), SAME(has_unguarded_users), SAME(hold), SAME(requesters),
+        SAME(processors), SAME(processors_busy_percent), SAME(disk_ms), SAME(link_ms),
+        SAME(slow_wait_ms), SAME(clock_ahead_ms), SAME(disk_size_bytes), SAME(disk_free_bytes),
+        SAME(disk_needed_bytes), SAME(disk_id), SAME(log_bytes), SAME(log_batches), SAME(log_syncs),
+        SAME(commit_us), SAME(scrub_interval_ms), SAME(scrubbed_ms), SAME(scrub_left_bytes),
+        SAME(host_ports), SAME(proxied_nodes), SAME(commit_counts), COUNTER(memory_resident),
+        COUNTER(memory_budget), COUNTER(moves_missing_bytes), COUNTER(rebuilds_missing_bytes),
+        COUNTER(rebuild_rate_max), COUNTER(request_messages), COUNTER(state_calls_unseen),
         .has_storage = from->storage.len == WIRE_ID_SIZE, .version = version_of(memory, from),
         .level_min = level_of(from->level_min), .level_max = level_of(from->level_max),
         .level = level_of(from->level), .replica_count = from->n_replicas,
@@ -339,7 +349,7 @@ struct admin_node_report *admin_report_decode(const struct base_allocator *alloc
     LIST(report->silent_peers, silent_peers,
          ((struct admin_silence){each->node, each->silent_ms, each->unheard_ms}));
     LIST(report->counters, counters, ((struct admin_counter){each->name, each->value}));
-    LIST(report->tools, tools, tool_read(each));
+    LIST(report->tools, tools, tool_read(memory, each));
     LIST(report->databases, databases,
          ((struct admin_database_bytes){each->group, each->bytes, each->n_bytes}));
     report->memory = take(memory, sizeof(*memory));

@@ -12,6 +12,7 @@
 #include "lib/monitor/clients.h"
 #include "lib/monitor/pacing.h"
 #include "lib/wire/routers.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 
 /* ---- Replicas ---- */
@@ -162,6 +163,7 @@ struct admin_tool_report { /* ToolReport */
     enum admin_tool kind;
     enum admin_promotion promotion;
     const char *phase, *trouble;
+    struct wire_reason reason; /* Of the trouble. Only a sender sets it. */
     uint64_t age_ms, interval_ms, point, point_ms, oldest_ms, lag_bytes, lag_ms;
     uint64_t promotion_wait_ms, source, verified_age_ms, damaged_objects, keep_ms;
     uint32_t vnodes_missing;

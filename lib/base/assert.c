@@ -5,7 +5,7 @@
 
 void torc_assert_fail(const char *expression, const char *file, int line)
 {
-    fprintf(stderr, "assertion failed: %s at %s:%d\n", expression, file, line);
+    fprintf(stderr, TORC_ASSERT_EVENT " at=%s:%d condition=\"%s\"\n", file, line, expression);
     fflush(stderr);
     abort();
 }

@@ -7,7 +7,9 @@
 #ifndef TORC_LIB_BASE_ASSERT_H
 #define TORC_LIB_BASE_ASSERT_H
 
-/* Prints "assertion failed: EXPR at FILE:LINE" to standard error and aborts. */
+#define TORC_ASSERT_EVENT "event=assertion_failed"
+
+/* Prints that event with the place and the condition to standard error, and aborts. The line has no time. */
 [[noreturn]] void torc_assert_fail(const char *expression, const char *file, int line);
 
 #define TORC_ASSERT(expression)                                                                    \

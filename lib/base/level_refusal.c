@@ -9,8 +9,6 @@ struct base_level_refusal base_level_refusal(uint32_t level, uint32_t needed, co
     TORC_ASSERT(level < needed);
     struct base_level_refusal refusal;
     snprintf(refusal.text, sizeof(refusal.text),
-             "the cluster has feature level %u, and needs level %u for %s. `torc-admin upgrade` "
-             "raises it",
-             level, needed, purpose);
+             "the cluster has feature level %u, and needs level %u for %s", level, needed, purpose);
     return refusal;
 }

@@ -201,9 +201,12 @@ cc_library(
 # The codes for what keeps a node or a replica from working.
 cc_library(
     name = "troubles",
+    srcs = ["troubles.c"],
     hdrs = ["troubles.h"],
+    copts = TORC_CORE_COPTS,
     textual_hdrs = ["troubles.def"],
     visibility = [":users"],
+    deps = ["//lib/base"],
 )
 
 # The counters that have fields in the messages of STATUS.

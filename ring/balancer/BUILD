@@ -25,6 +25,7 @@ cc_library(
     deps = [
         "//lib/base",
         "//lib/wire:proto",
+        "//lib/wire:troubles",
         "//ring",
         "//ring/cluster",
         "//ring/cluster:map",

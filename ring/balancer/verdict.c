@@ -7,7 +7,6 @@
 #include "ring/cluster/decision.h"
 
 enum { PHRASE_SIZE = 128 };
-#define SHRINK_HINT "; if `torc-admin shrink` was interrupted, run it again"
 
 const char *balancer_state_name(enum balancer_state state)
 {
@@ -71,7 +70,7 @@ static bool format_balance(const struct balancer_verdict *verdict, char *text)
     else if (verdict->state == BALANCER_WEEKLY)
         snprintf(text, size,
                  "%s, but moves on these days of the week had to be made again every week; nothing "
-                 "moves for %s more, unless you run `torc-admin rebalance`",
+                 "moves for %s more",
                  phrase, left);
     else if (verdict->state == BALANCER_THROTTLE)
         snprintf(text, size, "%s; the throttle allows the next copy of a replica in %s", phrase,
@@ -87,11 +86,10 @@ static bool format_subject(const struct balancer_verdict *verdict, char *text)
     static const struct {
         const char *holder, *predicate;
     } sentences[BALANCER_STATE_COUNT] = {
-        [BALANCER_RESHAPING] = {"shard", "is being emptied or removed" SHRINK_HINT},
-        [BALANCER_DRAINING] = {"node", "is being drained or removed" SHRINK_HINT},
+        [BALANCER_RESHAPING] = {"shard", "is being emptied or removed"},
+        [BALANCER_DRAINING] = {"node", "is being drained or removed"},
         [BALANCER_UNCHOSEN] = {"shard", "has fewer vnodes than others, and the cluster does not "
-                                        "remember why; choose the measure and the weights with "
-                                        "`torc-admin rebalance --by`"},
+                                        "remember why"},
         [BALANCER_DEGRADED] = {"node",
                                "is unreachable or has a problem, so the cluster is degraded"},
         [BALANCER_UPGRADING] = {"node",
@@ -132,21 +130,28 @@ static bool format_moves(const struct balancer_verdict *verdict, char *text)
     return true;
 }
 
-const char *balancer_format_verdict(const struct balancer_verdict *verdict,
-                                    char text[BALANCER_TEXT_SIZE])
+struct wire_reason balancer_format_verdict(const struct balancer_verdict *verdict,
+                                           char text[BALANCER_TEXT_SIZE])
 {
     static const char *const plain[BALANCER_STATE_COUNT] = {
         [BALANCER_OFF] = "automatic balancing is off",
         [BALANCER_RESIZING] = "a grow, shrink or replace is under way",
-        [BALANCER_PAUSED] = "moves are paused; `torc-admin rebalance --resume` ends the pause",
+        [BALANCER_PAUSED] = "moves are paused",
         [BALANCER_RESTORING] = "a restore or an import has not ended",
         [BALANCER_RECOVERING] = "a recovery from a lost majority has not ended",
     };
+    static const enum wire_trouble advice[BALANCER_STATE_COUNT] = {
+        [BALANCER_RESHAPING] = WIRE_TROUBLE_SHRINK_LEFT_OVER,
+        [BALANCER_DRAINING] = WIRE_TROUBLE_SHRINK_LEFT_OVER,
+        [BALANCER_UNCHOSEN] = WIRE_TROUBLE_NO_MEASURE,
+        [BALANCER_WEEKLY] = WIRE_TROUBLE_WEEKLY_MOVES,
+        [BALANCER_PAUSED] = WIRE_TROUBLE_MOVES_PAUSED,
+    };
     TORC_ASSERT((uint32_t)verdict->state < BALANCER_STATE_COUNT);
-    if (format_balance(verdict, text) || format_subject(verdict, text) ||
-        format_moves(verdict, text))
-        return text;
-    TORC_ASSERT(plain[verdict->state] != NULL);
-    snprintf(text, BALANCER_TEXT_SIZE, "%s", plain[verdict->state]);
-    return text;
+    if (!format_balance(verdict, text) && !format_subject(verdict, text) &&
+        !format_moves(verdict, text)) {
+        TORC_ASSERT(plain[verdict->state] != NULL);
+        snprintf(text, BALANCER_TEXT_SIZE, "%s", plain[verdict->state]);
+    }
+    return wire_trouble_append(text, BALANCER_TEXT_SIZE, advice[verdict->state], 0);
 }

@@ -6,6 +6,7 @@
 
 #include <stdint.h>
 
+#include "lib/wire/troubles.h"
 #include "ring/cluster/balancing.h"
 
 /* The name of each state is for JSON and logs. The comment says what the figures of the verdict mean. */
@@ -54,8 +55,8 @@ struct balancer_verdict { /* A figure that the state does not use is 0. */
 const char *balancer_state_name(enum balancer_state state);
 
 enum { BALANCER_TEXT_SIZE = 448 };
-/* Writes, and returns, one sentence with the figures, without a capital or a full stop. */
-const char *balancer_format_verdict(const struct balancer_verdict *verdict,
-                                    char text[BALANCER_TEXT_SIZE]);
+/* Writes one sentence with the figures, without a capital or a full stop, and returns its code. */
+struct wire_reason balancer_format_verdict(const struct balancer_verdict *verdict,
+                                           char text[BALANCER_TEXT_SIZE]);
 
 #endif /* TORC_RING_BALANCER_VERDICT_H */

@@ -41,6 +41,7 @@ cc_library(
         "//lib/wire:envelope",
         "//lib/wire:op",
         "//lib/wire:proto",
+        "//lib/wire:troubles",
         "//paxos:interface",
     ],
 )
@@ -75,6 +76,7 @@ cc_library(
         "//lib/access",
         "//lib/base",
         "//lib/wire:proto",
+        "//lib/wire:troubles",
     ],
 )
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/balancing_codec.h"
 
 static void drop_oldest(struct cluster_map *map)
@@ -45,8 +46,7 @@ static enum torc_status check_shards(const struct cluster_map *map, const uint32
     }
     for (size_t i = 0; i < count; i++) {
         if (ids[i] == CLUSTER_PLACEMENT_GROUP || cluster_map_find_group(map, ids[i]) == NULL) {
-            *ret_text =
-                "the map does not have one of the shards; `torc-admin shard list` lists them";
+            *ret_text = wire_trouble_text(WIRE_TROUBLE_NO_SUCH_SHARD);
             return TORC_NOT_FOUND;
         }
     }

@@ -16,9 +16,6 @@
 /* Epochs and orders from outside must be lower, so that the next ones never overflow. */
 #define CHANGE_EPOCH_MAX (UINT64_C(1) << 62)
 
-static const char level_text[] = "the cluster's feature level is too low for this change; "
-                                 "`torc-admin upgrade` raises it when all nodes run a new version";
-
 static const char full_text[] = "the map has no room for more shards";
 
 /* ---- Replicas ---- */
@@ -183,7 +180,7 @@ static enum torc_status check_consensus(const struct cluster_map *map, uint32_t 
         return TORC_INVALID;
     }
     if (level > map->feature_level) {
-        *ret_text = level_text;
+        *ret_text = wire_trouble_text(WIRE_TROUBLE_LEVEL_TOO_LOW);
         return TORC_UNSUPPORTED;
     }
     return TORC_OK;
@@ -559,11 +556,11 @@ static enum torc_status apply(struct cluster_map *map, const Torc__Wire__Place *
         return raise_level(map, place->raise_level, ret_text);
     if (place->change_case != TORC__WIRE__PLACE__CHANGE__NOT_SET &&
         map->feature_level < level_of(place->change_case)) {
-        *ret_text = level_text;
+        *ret_text = wire_trouble_text(WIRE_TROUBLE_LEVEL_TOO_LOW);
         return TORC_UNSUPPORTED;
     }
     if (cluster_map_is_loading(map) && reshapes(place->change_case)) {
-        *ret_text = cluster_loading_text(map);
+        *ret_text = wire_trouble_text(cluster_loading_trouble(map));
         return TORC_CONDITION;
     }
     switch (place->change_case) {
@@ -638,7 +635,7 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         return apply_step(map, place, ret_text);
     if (cluster_order_is_exclusive(&map->order) && reshapes(place->change_case) &&
         !TORC_MUTANT(ORDER_NOT_EXCLUSIVE)) {
-        *ret_text = cluster_order_busy_text(&map->order);
+        *ret_text = wire_trouble_text(cluster_order_busy_trouble(&map->order));
         return TORC_CONDITION;
     }
     return apply(map, place, ret_text);
@@ -649,14 +646,14 @@ enum torc_status cluster_change_access(struct cluster_map *map, struct access_re
                                        const char **ret_text)
 {
     if (map->feature_level < CLUSTER_LEVEL_ACCESS) {
-        *ret_text = level_text;
+        *ret_text = wire_trouble_text(WIRE_TROUBLE_LEVEL_TOO_LOW);
         return TORC_UNSUPPORTED;
     }
     for (size_t i = 0; i < change->n_add_keys; i++) {
         /* An older node could not read a record that has this role. */
         if (change->add_keys[i]->role == ACCESS_ROLE_BACKUP &&
             map->feature_level < CLUSTER_LEVEL_HISTORY) {
-            *ret_text = level_text;
+            *ret_text = wire_trouble_text(WIRE_TROUBLE_LEVEL_TOO_LOW);
             return TORC_UNSUPPORTED;
         }
     }

@@ -35,7 +35,7 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place);
 /*
  * Changes the map and raises its version. A change that was made before changes nothing, and is
  * TORC_OK too. After any other status the map is as it was, and *ret_text says what was wrong and
- * what would be right (static memory; "" after TORC_OK).
+ * what would be right (static memory; "" after TORC_OK). wire_trouble_at gives its code.
  *   TORC_INVALID      it makes no sense with any map
  *   TORC_NOT_FOUND    it names a node, group or replica that the map does not have
  *   TORC_EXISTS       the replica or group is there already

@@ -146,8 +146,6 @@ struct cluster_map_settings {
     struct wire_history history;
     char archive[CLUSTER_SOURCE_SIZE]; /* Names the history's archive for people. "": no history. */
 };
-#define CLUSTER_LOADING_TEXT                                                                       \
-    "a restore or an import has not ended; `torc-admin status` says how to finish it"
 
 /* Names the writes that a recovery may have lost. The lists are ascending, and belong to the map. */
 struct cluster_map_report {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/mutant.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/balancing_change.h"
 #include "ring/cluster/codec.h"
 #include "ring/cluster/spread.h"
@@ -27,10 +28,6 @@ static struct cluster_map_node *node_of(struct cluster_map *map, uint32_t id)
     const struct cluster_map_node *node = cluster_map_find_node(map, id);
     return node == NULL ? NULL : &map->nodes[node - map->nodes];
 }
-
-static const char no_node[] = "the cluster has no such node; `torc-admin node list` shows them";
-static const char lost_node[] = "a recovery has left this node out, and it never returns; "
-                                "`torc-admin node replace` gives its place to a new node";
 
 /* ---- Replicas ---- */
 
@@ -143,7 +140,7 @@ static enum torc_status replace_replicas(struct change *change,
         if (list->replicas[i] == 0 || list->replicas[i] >= change->map.next_replica)
             return refuse(change, TORC_NOT_FOUND, "there was never a replica with this id");
         if (node == NULL)
-            return refuse(change, TORC_NOT_FOUND, no_node);
+            return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
         if (node->state != CLUSTER_NODE_ACTIVE)
             return refuse(change, TORC_CONDITION,
                           "the node is being drained, and gets no replicas");
@@ -236,7 +233,7 @@ static enum torc_status add_node(struct change *change, const Torc__Wire__AddNod
                       "a cluster has at most 256 nodes at once, and 65536 in its life");
     struct cluster_map_node *old = node_of(map, add->replaces);
     if (old == NULL && add->replaces != 0)
-        return refuse(change, TORC_NOT_FOUND, no_node);
+        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
     if (old != NULL)
         old->state = CLUSTER_NODE_REMOVED;
     if (old != NULL && strcmp(old->address, node.address) == 0)
@@ -256,10 +253,10 @@ static enum torc_status set_state(struct change *change, const Torc__Wire__SetNo
         cluster_map_had_node(&change->map, set->node))
         return TORC_OK;
     if (node == NULL)
-        return refuse(change, TORC_NOT_FOUND, no_node);
+        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
     change->changed = (uint32_t)node->state != set->state;
     if (change->changed && node->lost)
-        return refuse(change, TORC_CONDITION, lost_node);
+        return refuse(change, TORC_CONDITION, wire_trouble_text(WIRE_TROUBLE_NODE_LEFT_OUT));
     if (change->changed && !cluster_node_has_address(node))
         return refuse(change, TORC_CONDITION, "another node has replaced this one at its address");
     node->state = (enum cluster_node_state)set->state;
@@ -270,9 +267,9 @@ static enum torc_status set_address(struct change *change, const Torc__Wire__Set
 {
     struct cluster_map_node *node = node_of(&change->map, set->node);
     if (node == NULL)
-        return refuse(change, TORC_NOT_FOUND, no_node);
+        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
     if (node->lost)
-        return refuse(change, TORC_CONDITION, lost_node);
+        return refuse(change, TORC_CONDITION, wire_trouble_text(WIRE_TROUBLE_NODE_LEFT_OUT));
     if (strlen(set->address) >= sizeof(node->address))
         return refuse(change, TORC_INVALID, "an address has at most 255 bytes");
     change->changed = strcmp(node->address, set->address) != 0;
@@ -294,7 +291,7 @@ static enum torc_status label_node(struct change *change, const Torc__Wire__Labe
 {
     struct cluster_map_node *node = node_of(&change->map, label->node);
     if (node == NULL)
-        return refuse(change, TORC_NOT_FOUND, no_node);
+        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
     if (!cluster_label_fits(label->host, CLUSTER_HOST_SIZE))
         return refuse(change, TORC_INVALID, "a host " LABEL_TEXT "255 of them");
     if (!cluster_label_fits(label->zone, CLUSTER_ZONE_SIZE))
@@ -313,8 +310,7 @@ static enum torc_status prefer_zone(struct change *change, const Torc__Wire__Pre
     for (uint32_t i = 0; i < map->node_count; i++)
         is_known |= strcmp(map->nodes[i].zone, prefer->zone) == 0;
     if (!is_known)
-        return refuse(change, TORC_NOT_FOUND,
-                      "no node is in this zone; `torc-admin node list` shows the zones");
+        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_EMPTY_ZONE));
     set_label(change, map->preferred_zone, prefer->zone);
     return TORC_OK;
 }

@@ -10,26 +10,23 @@ static enum torc_status refuse(const char **ret_text, enum torc_status status, c
     return status;
 }
 
-#define BUSY_TEXT(command)                                                                         \
-    "a " command " is under way; `torc-admin " command                                             \
-    " --watch` waits for it, and `torc-admin " command " --cancel` takes it back"
-
-const char *cluster_order_busy_text(const struct cluster_order *order)
+enum wire_trouble cluster_order_busy_trouble(const struct cluster_order *order)
 {
     TORC_ASSERT(cluster_order_is_under_way(order));
     if (order->state == CLUSTER_ORDER_CANCELLING)
-        return "the cluster is still taking back a cancelled order; `torc-admin status` shows what "
-               "is left";
-    static const char *const texts[] = {[CLUSTER_ORDER_GROW] = BUSY_TEXT("grow"),
-                                        [CLUSTER_ORDER_SHRINK] = BUSY_TEXT("shrink"),
-                                        [CLUSTER_ORDER_REPLACE] = BUSY_TEXT("replace"),
-                                        [CLUSTER_ORDER_ADD_SHARDS] = BUSY_TEXT("shard add"),
-                                        [CLUSTER_ORDER_REMOVE_SHARD] = BUSY_TEXT("shard remove"),
-                                        [CLUSTER_ORDER_REBALANCE] = BUSY_TEXT("rebalance")};
+        return WIRE_TROUBLE_CANCELLING;
+    static const enum wire_trouble troubles[] = {
+        [CLUSTER_ORDER_GROW] = WIRE_TROUBLE_GROWING,
+        [CLUSTER_ORDER_SHRINK] = WIRE_TROUBLE_SHRINKING,
+        [CLUSTER_ORDER_REPLACE] = WIRE_TROUBLE_REPLACING,
+        [CLUSTER_ORDER_ADD_SHARDS] = WIRE_TROUBLE_ADDING_SHARDS,
+        [CLUSTER_ORDER_REMOVE_SHARD] = WIRE_TROUBLE_REMOVING_SHARD,
+        [CLUSTER_ORDER_REBALANCE] = WIRE_TROUBLE_REBALANCING};
     const enum cluster_order_kind direction = cluster_order_direction(order);
     if (direction != order->kind)
-        return direction == CLUSTER_ORDER_GROW ? BUSY_TEXT("node add") : BUSY_TEXT("node remove");
-    return texts[order->kind];
+        return direction == CLUSTER_ORDER_GROW ? WIRE_TROUBLE_ADDING_NODE
+                                               : WIRE_TROUBLE_REMOVING_NODE;
+    return troubles[order->kind];
 }
 
 uint32_t cluster_order_count_shards(const struct cluster_map *map, enum cluster_order_kind kind)
@@ -142,11 +139,10 @@ static enum torc_status give_one_step(struct cluster_order *order, const struct 
     if (order->kind == wish->kind && order->wish.command == wish->wish.command)
         return TORC_OK; /* Only the answer was lost. */
     if (cluster_order_is_exclusive(order))
-        return refuse(ret_text, TORC_CONDITION, cluster_order_busy_text(order));
+        return refuse(ret_text, TORC_CONDITION,
+                      wire_trouble_text(cluster_order_busy_trouble(order)));
     if (wish->kind == CLUSTER_ORDER_ADD_SHARDS && wish->first_new_shard != map->next_group)
-        return refuse(ret_text, TORC_STALE,
-                      "another command changed the shards meanwhile, so this one has added none; "
-                      "`torc-admin shard list` shows what is there");
+        return refuse(ret_text, TORC_STALE, wire_trouble_text(WIRE_TROUBLE_SHARDS_CHANGED));
     *order = successor_of(order, map, wish);
     order->shards = wish->shards;
     revise(order, cluster_order_own_step(order));
@@ -164,11 +160,13 @@ enum torc_status cluster_order_give(struct cluster_order *order, const struct cl
     const bool extends = cluster_order_is_under_way(order) && !cluster_order_has_one_step(order);
     if (!extends && cluster_order_is_exclusive(order) &&
         !cluster_order_has_role(wish, CLUSTER_ROLE_DEAD))
-        return refuse(ret_text, TORC_CONDITION, cluster_order_busy_text(order));
+        return refuse(ret_text, TORC_CONDITION,
+                      wire_trouble_text(cluster_order_busy_trouble(order)));
     if (extends && covers(order, wish))
         return TORC_OK;
     if (extends && !may_extend(order, wish))
-        return refuse(ret_text, TORC_CONDITION, cluster_order_busy_text(order));
+        return refuse(ret_text, TORC_CONDITION,
+                      wire_trouble_text(cluster_order_busy_trouble(order)));
     struct cluster_order next = extends ? *order : successor_of(order, map, wish);
     if (!take_nodes(&next, map, wish))
         return refuse(ret_text, TORC_FULL, "an order names at most 256 nodes");
@@ -197,9 +195,7 @@ static enum torc_status give(struct cluster_map *map, const Torc__Wire__Order *m
                       CLUSTER_LEVEL_TEXT("such an order needs feature level ", SAFE, ""));
     for (uint32_t i = 0; i < wish.node_count; i++) {
         if (!cluster_map_had_node(map, wish.nodes[i]))
-            return refuse(
-                ret_text, TORC_NOT_FOUND,
-                "the cluster has never had one of the nodes; `torc-admin node list` shows them");
+            return refuse(ret_text, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NEVER_HAD_NODE));
     }
     return cluster_order_give(&map->order, map, &wish, ret_text);
 }
@@ -239,8 +235,7 @@ static enum torc_status act(struct cluster_map *map, const Torc__Wire__ChangeOrd
         return give(map, change->give, ret_text);
     bool cancels = change->action_case == TORC__WIRE__CHANGE_ORDER__ACTION_CANCEL;
     if (order->number == 0 || order->number != (cancels ? change->cancel : change->stop))
-        return refuse(ret_text, TORC_STALE,
-                      "that is not the cluster's present order; `torc-admin status` shows it");
+        return refuse(ret_text, TORC_STALE, wire_trouble_text(WIRE_TROUBLE_OTHER_ORDER));
     if (cancels)
         return cluster_order_cancel(order, ret_text);
     if (cluster_order_is_under_way(order)) {

@@ -7,6 +7,7 @@
 #define TORC_RING_CLUSTER_ORDER_CHANGE_H
 
 #include "lib/wire/torc.pb-c.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 
 /* Counts the shards that are not closing. A grow also leaves out those with the weight 0, which do no work. */
@@ -41,7 +42,7 @@ enum torc_status cluster_order_check_step(const struct cluster_order *order,
                                           const char **ret_text) TORC_MUST_CHECK;
 void cluster_order_advance(struct cluster_order *order, const Torc__Wire__Place *place);
 
-/* Says why an order that is under way keeps other commands from changing shards and vnodes (static memory). */
-const char *cluster_order_busy_text(const struct cluster_order *order);
+/* Says why an order that is under way keeps other commands from changing shards and vnodes. */
+enum wire_trouble cluster_order_busy_trouble(const struct cluster_order *order);
 
 #endif /* TORC_RING_CLUSTER_ORDER_CHANGE_H */

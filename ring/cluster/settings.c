@@ -33,18 +33,12 @@ bool cluster_map_is_superseded(const struct cluster_map *map)
            strcmp(map->settings.loading, WIRE_SUPERSEDED_SOURCE) == 0;
 }
 
-const char *cluster_loading_text(const struct cluster_map *map)
+enum wire_trouble cluster_loading_trouble(const struct cluster_map *map)
 {
     if (cluster_map_is_superseded(map))
-        return CLUSTER_SUPERSEDED_TEXT "; `torc-admin status` says what to do";
-    return cluster_map_is_standby(map)
-               ? "the cluster is a standby; `torc-admin standby promote` makes it an ordinary one"
-               : CLUSTER_LOADING_TEXT;
+        return WIRE_TROUBLE_SUPERSEDED;
+    return cluster_map_is_standby(map) ? WIRE_TROUBLE_STANDBY : WIRE_TROUBLE_LOADING;
 }
-
-static const char stale_text[] =
-    "another command has changed the limits or the state of a restore meanwhile; look at "
-    "`torc-admin status`, and try again";
 
 /* Call it before the map gets other settings. */
 static void begin_change(struct cluster_map *map)
@@ -83,7 +77,7 @@ enum torc_status cluster_settings_set_limits(struct cluster_map *map,
     if (cluster_map_is_loading(map) && !(follows && rises)) {
         *ret_text = cluster_map_is_standby(map) ? "the limits of a standby may only rise"
                     : follows ? "the limits may only rise while the cluster follows a Redis"
-                              : CLUSTER_LOADING_TEXT;
+                              : wire_trouble_text(WIRE_TROUBLE_LOADING);
         return TORC_CONDITION;
     }
     begin_change(map);
@@ -125,7 +119,7 @@ enum torc_status cluster_settings_set_loading(struct cluster_map *map,
                        : !is_loading)
         return TORC_OK;
     if (change->settings_version != map->settings.version) {
-        *ret_text = stale_text;
+        *ret_text = wire_trouble_text(WIRE_TROUBLE_SETTINGS_CHANGED);
         return TORC_STALE;
     }
     begin_change(map);
@@ -159,7 +153,7 @@ enum torc_status cluster_settings_set_history(struct cluster_map *map,
                            strcmp(settings->archive, change->archive) == 0)
         return TORC_OK;
     if (change->settings_version != settings->version) {
-        *ret_text = stale_text;
+        *ret_text = wire_trouble_text(WIRE_TROUBLE_SETTINGS_CHANGED);
         return TORC_STALE;
     }
     begin_change(map);

@@ -9,6 +9,7 @@
 #include "lib/base/status.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/torc.pb-c.h"
+#include "lib/wire/troubles.h"
 
 /* The ranges in which an operator may set the limits. */
 enum {
@@ -42,10 +43,8 @@ static inline bool cluster_map_is_standby(const struct cluster_map *map)
 /* Whether the recorder has closed the cluster, because its standby was promoted. That ends when a loader takes it. */
 bool cluster_map_is_superseded(const struct cluster_map *map);
 
-#define CLUSTER_SUPERSEDED_TEXT "the cluster is closed, because its standby was promoted"
-
-/* Says why the map's loading mark is in the way, and what helps (static memory). */
-const char *cluster_loading_text(const struct cluster_map *map);
+/* Says why the map's loading mark is in the way, and what helps. */
+enum wire_trouble cluster_loading_trouble(const struct cluster_map *map);
 
 enum torc_status cluster_settings_set_limits(struct cluster_map *map,
                                              const Torc__Wire__Limits *change,

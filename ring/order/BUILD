@@ -11,6 +11,7 @@ cc_library(
     deps = [
         "//lib/base",
         "//lib/wire:proto",
+        "//lib/wire:troubles",
         "//ring",
         "//ring/cluster",
         "//ring/cluster:map",

@@ -21,6 +21,13 @@ static enum torc_status advise(struct order_plan *plan, const char *advice)
     return TORC_CONDITION;
 }
 
+enum torc_status order_plan_advise(struct order_plan *plan, enum wire_trouble trouble,
+                                   uint32_t subject)
+{
+    plan->reason = wire_trouble_append(plan->refusal, sizeof(plan->refusal), trouble, subject);
+    return TORC_CONDITION;
+}
+
 static enum torc_status plan_data(const struct order_facts *facts, struct order_plan *plan)
 {
     const bool has_one_step = cluster_order_has_one_step(facts->order);
@@ -33,7 +40,7 @@ static enum torc_status plan_data(const struct order_facts *facts, struct order_
         return status;
     if (cluster_map_is_loading(facts->map) &&
         (plan->vnodes.is_due || plan->shards_then != plan->shards_now))
-        return ORDER_REFUSE(plan, TORC_CONDITION, "%s", cluster_loading_text(facts->map));
+        return ORDER_REFUSE_FOR(plan, cluster_loading_trouble(facts->map), 0, "");
     for (uint32_t i = 0; i < plan->removed_count; i++)
         cluster_map_remove_group(&plan->later, plan->removed[i]);
     return has_one_step ? TORC_OK : order_plan_replicas(facts, plan);
@@ -47,7 +54,7 @@ enum torc_status order_plan_make(const struct order_facts *facts, struct order_p
     order_plan_nodes(facts, plan);
     if (!cluster_order_has_one_step(facts->order) &&
         !order_guard_count(&plan->later, plan->refusal))
-        return advise(plan, "`torc-admin node add ADDRESS` adds one");
+        return order_plan_advise(plan, WIRE_TROUBLE_TOO_FEW_NODES, 0);
     return plan_data(facts, plan);
 }
 
@@ -118,12 +125,12 @@ enum torc_status order_plan_preview(const struct order_facts *facts, struct orde
         return order_plan_make(facts, plan);
     order_plan_clear(plan);
     if (facts->map->node_count + facts->newcomer_count > CLUSTER_MAP_NODES_MAX)
-        return ORDER_REFUSE(plan, TORC_CONDITION,
-                            "a cluster has at most %d nodes, and this one has room for %u more, "
-                            "not for %u. Set the new machines up with a lower `torc-setup --nodes "
-                            "N`, or first take single nodes out with `torc-admin shrink NODE`",
-                            CLUSTER_MAP_NODES_MAX, CLUSTER_MAP_NODES_MAX - facts->map->node_count,
-                            facts->newcomer_count);
+        return ORDER_REFUSE_FOR(
+            plan, WIRE_TROUBLE_TOO_MANY_NODES, 0,
+            "a cluster has at most %d nodes, and this one has room for %u more, "
+            "not for %u",
+            CLUSTER_MAP_NODES_MAX, CLUSTER_MAP_NODES_MAX - facts->map->node_count,
+            facts->newcomer_count);
     for (uint32_t i = 0; i < facts->newcomer_count; i++) {
         if (cluster_map_had_node(facts->map, facts->newcomers[i].id))
             return ORDER_REFUSE(plan, TORC_CONDITION, "node %u was added or removed meanwhile",
@@ -133,10 +140,9 @@ enum torc_status order_plan_preview(const struct order_facts *facts, struct orde
     if (!order_guard_count(&plan->later, plan->refusal))
         return advise(plan, facts->newcomer_count > 0 ? "Name more nodes" : "Name fewer nodes");
     if (!facts->may_crowd && !order_guard_spread(facts->map, &plan->later, plan->refusal))
-        return advise(plan,
-                      kind == CLUSTER_ORDER_GROW
-                          ? "Name other nodes; `torc-admin node add ADDRESS` accepts that risk"
-                          : "Name other nodes; `torc-admin node remove ID` accepts that risk");
+        return order_plan_advise(
+            plan,
+            kind == CLUSTER_ORDER_GROW ? WIRE_TROUBLE_GROW_CROWDS : WIRE_TROUBLE_SHRINK_CROWDS, 0);
     if (kind == CLUSTER_ORDER_SHRINK && facts->order->state == CLUSTER_ORDER_RUNNING &&
         facts->order->shards > plan->shards_now)
         return ORDER_REFUSE(plan, TORC_INVALID,

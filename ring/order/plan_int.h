@@ -10,7 +10,15 @@
 
 /* Writes the refusal, and gives the status. */
 #define ORDER_REFUSE(plan, status, ...)                                                            \
-    (snprintf((plan)->refusal, sizeof((plan)->refusal), __VA_ARGS__), (status))
+    (snprintf((plan)->refusal, sizeof((plan)->refusal), __VA_ARGS__),                              \
+     (plan)->reason = (struct wire_reason){0}, (status))
+/* Writes a refusal that ends with the text of a code, and gives TORC_CONDITION. */
+#define ORDER_REFUSE_FOR(plan, trouble, subject, ...)                                              \
+    (snprintf((plan)->refusal, sizeof((plan)->refusal), __VA_ARGS__),                              \
+     order_plan_advise(plan, trouble, subject))
+/* Continues the refusal in that way. */
+enum torc_status order_plan_advise(struct order_plan *plan, enum wire_trouble trouble,
+                                   uint32_t subject);
 
 /* plan_nodes.c: makes `later`, with the nodes that join or leave, and without replicas on their way. */
 void order_plan_nodes(const struct order_facts *facts, struct order_plan *plan);

@@ -164,14 +164,16 @@ static enum torc_status check_leavers(const struct work *work)
         const struct cluster_map_group *group = &work->map->groups[g];
         uint32_t node = group->closing ? 0 : leaver_of(work, group);
         /* Repairs place the replicas of dead nodes, and need less room than this plan. */
-        if (node != 0 && cluster_order_role(work->facts->order, node) != CLUSTER_ROLE_DEAD)
+        if (node == 0 || cluster_order_role(work->facts->order, node) == CLUSTER_ROLE_DEAD)
+            continue;
+        if (plan->replicas.lacks_room)
             return ORDER_REFUSE(
-                plan, TORC_CONDITION, "the replica of shard %u cannot leave node %u: %s", group->id,
-                node,
-                plan->replicas.lacks_room
-                    ? "the other nodes have too little room on their disks. Make room, or name "
-                      "fewer nodes"
-                    : "a node that it needs does not answer; `torc-admin status` names it");
+                plan, TORC_CONDITION,
+                "the replica of shard %u cannot leave node %u: the other nodes have too little "
+                "room on their disks. Make room, or name fewer nodes",
+                group->id, node);
+        return ORDER_REFUSE_FOR(plan, WIRE_TROUBLE_NEEDED_NODE_DOWN, 0,
+                                "the replica of shard %u cannot leave node %u", group->id, node);
     }
     return TORC_OK;
 }

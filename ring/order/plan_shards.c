@@ -167,17 +167,15 @@ static enum torc_status remove_named(const struct cluster_order *order, struct o
             wanted += map->targets[v] == id;
         }
         if (wanted > 0)
-            return ORDER_REFUSE(plan, TORC_CONDITION,
-                                "shard %u is not removed: it owns %u vnodes, and %u are to be "
-                                "there. `torc-admin rebalance --weight %u=0` moves them to the "
-                                "other shards",
-                                id, owned, wanted, id);
+            return ORDER_REFUSE_FOR(
+                plan, WIRE_TROUBLE_SHARD_HAS_VNODES, id,
+                "shard %u is not removed: it owns %u vnodes, and %u are to be there", id, owned,
+                wanted);
         if (owned > 0)
-            return ORDER_REFUSE(plan, TORC_CONDITION,
-                                "shard %u is not removed: vnodes are still moving away from it, %u "
-                                "of them have not left. `torc-admin move list` shows them; try "
-                                "again when they are gone",
-                                id, owned);
+            return ORDER_REFUSE_FOR(plan, WIRE_TROUBLE_VNODES_LEAVING, 0,
+                                    "shard %u is not removed: vnodes are still moving away from "
+                                    "it, %u of them have not left",
+                                    id, owned);
         plan->removed[plan->removed_count++] = id;
         plan->shards_then--;
     }

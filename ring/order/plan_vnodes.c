@@ -176,8 +176,7 @@ static const char *balance(struct work *work, enum cluster_measure by,
     if (ring_balance(map->allocator, &request, map->targets, result) != TORC_OK)
         return no_weight;
     if (result->stranded > 0)
-        return "the other shards have too little room on their disks for the data of the shards "
-               "that are emptied; `torc-admin node list` shows the free space";
+        return wire_trouble_text(WIRE_TROUBLE_NO_ROOM_TO_EMPTY);
     return ring_balance_flaw(map->allocator, &request, map->targets, result);
 }
 
@@ -261,8 +260,7 @@ static const char *spread_by_amount(struct work *work)
         try_fresh_plan(work, vnodes);
     base_free(map->allocator, vnodes, work->vnode_count * sizeof(*vnodes));
     if (flaw == NULL && starves_new_shard(work))
-        return "a disk of a new shard has no room for its data; `torc-admin node list` shows the "
-               "free space";
+        return wire_trouble_text(WIRE_TROUBLE_NO_ROOM_TO_FILL);
     return flaw;
 }
 
@@ -357,6 +355,7 @@ enum torc_status order_plan_vnodes(const struct order_facts *facts, struct order
         flaw == NULL
             ? TORC_OK
             : ORDER_REFUSE(plan, flaw == no_weight ? TORC_INVALID : TORC_CONDITION, "%s", flaw);
+    plan->reason.code = wire_trouble_at(flaw);
     base_free(facts->map->allocator, work, sizeof(*work));
     return status;
 }

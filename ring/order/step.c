@@ -135,7 +135,7 @@ static enum torc_status remove_shards(const struct order_facts *facts,
         order_plan_shards(facts, plan) != TORC_OK)
         return TORC_CONDITION;
     if (plan->removed_count > 0 && cluster_map_is_loading(facts->map))
-        return ORDER_REFUSE(plan, TORC_CONDITION, "%s", cluster_loading_text(facts->map));
+        return ORDER_REFUSE_FOR(plan, cluster_loading_trouble(facts->map), 0, "");
     order_mark_targets(facts->map, is_target);
     for (uint32_t i = 0; i < plan->removed_count; i++) {
         /* The map would refuse to remove such a shard, and the order would never end. */
@@ -328,6 +328,7 @@ struct order_changes *order_step(const struct order_facts *facts, struct order_v
     }
     ret_verdict->wait = ORDER_WAIT_NO_PLAN;
     memcpy(ret_verdict->text, changes->plan.refusal, sizeof(ret_verdict->text));
+    ret_verdict->reason = changes->plan.reason;
     order_changes_free(changes);
     return NULL;
 }

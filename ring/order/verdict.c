@@ -31,6 +31,7 @@ void order_verdict_describe(struct order_verdict *verdict)
     const size_t size = sizeof(verdict->text);
     char *text = verdict->text, count[BASE_UNITS_SIZE];
     uint32_t id = verdict->subject;
+    enum wire_trouble trouble = WIRE_TROUBLE_NONE;
     switch (verdict->wait) {
     case ORDER_WAIT_NONE:
         snprintf(text, size, "the next step begins");
@@ -52,33 +53,32 @@ void order_verdict_describe(struct order_verdict *verdict)
         snprintf(text, size, "shard %u has not reported its size and load yet", id);
         break;
     case ORDER_WAIT_NODE:
-        snprintf(text, size,
-                 "node %u does not answer. Start it; if it is gone for good, run `torc-admin "
-                 "replace %u --with MACHINE` or `torc-admin shrink %u --dead`",
-                 id, id, id);
+        snprintf(text, size, "node %u does not answer", id);
+        trouble = WIRE_TROUBLE_NODE_DOWN;
         break;
     case ORDER_WAIT_ROOM:
         snprintf(text, size, "node %u is to get data, and its disk is full. Make room on it", id);
         break;
     case ORDER_WAIT_MAJORITY:
-        snprintf(text, size,
-                 "shard %u has no majority. Start its nodes; if their data is gone, `torc-admin "
-                 "recover --lost NODES` prints a plan",
-                 id);
+        snprintf(text, size, "shard %u has no majority", id);
+        trouble = WIRE_TROUBLE_NO_MAJORITY;
         break;
     case ORDER_WAIT_SUCCESSOR:
         snprintf(text, size,
                  "no node can take a replica of node %u: too few on other hosts or in other zones "
-                 "answer and have room. `torc-admin replace %u --with MACHINE` adds nodes",
-                 id, id);
+                 "answer and have room",
+                 id);
+        trouble = WIRE_TROUBLE_NO_SUCCESSOR;
         break;
     case ORDER_WAIT_PAUSED:
-        snprintf(text, size, "moves are paused; `torc-admin rebalance --resume` ends the pause");
+        snprintf(text, size, "moves are paused");
+        trouble = WIRE_TROUBLE_MOVES_PAUSED;
         break;
     case ORDER_WAIT_RECOVERY:
         snprintf(text, size, "a recovery from a lost majority has not ended");
         break;
     case ORDER_WAIT_NO_PLAN:
-        break;
+        return;
     }
+    verdict->reason = wire_trouble_append(text, size, trouble, id);
 }

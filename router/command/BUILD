@@ -28,6 +28,7 @@ cc_library(
         "//lib/wire:op",
         "//lib/wire:routers",
         "//lib/wire:topics",
+        "//lib/wire:troubles",
         "//ring",
         "//router/acl",
         "//router/cache",

@@ -552,7 +552,7 @@ static void log_old_level(struct shard_events *events, uint64_t now_ms)
     const struct cluster_map *map = shard_node_map(events->node);
     if (!events->has_logged_old_level)
         base_log(BASE_LOG_ERROR, "upgrade_needed", "node=%u feature_level=%u why=\"%s\"",
-                 events->id, map->feature_level, WIRE_UPGRADE_TEXT);
+                 events->id, map->feature_level, wire_trouble_text(WIRE_TROUBLE_AWAITS_UPGRADE));
     events->has_logged_old_level = true;
     shard_map_events_look(&events->map, map, now_ms);
 }

@@ -220,8 +220,7 @@ static const char *renewal_text(enum torc_status status)
         return "it cannot delete the file " STORE_RENEWAL_FILE " in its data directory: see that "
                "this directory can be written to, then run `init` again";
     default:
-        return "another `init` is under way: wait until that has ended, then look at `torc-admin "
-               "status`, and run `init` again if the cluster is not the one that you want";
+        return wire_trouble_text(WIRE_TROUBLE_OTHER_INIT);
     }
 }
 
@@ -237,6 +236,7 @@ static void answer_init(struct refusal *refusal, uint64_t route, const Torc__Wir
             return;
         result.status = (uint32_t)status;
         result.text = (char *)(uintptr_t)renewal_text(status);
+        result.trouble_code = wire_trouble_at(result.text);
         renewal.state = TORC__WIRE__RENEWAL_STATE__RETIRED;
         renewal.token = refusal->renewal->token;
         renewal.birth = refusal->renewal->birth;

@@ -67,7 +67,7 @@ const char *shard_node_why_not_ready(struct shard_node *node)
     if (self == NULL || !cluster_node_has_address(self))
         return "the node was removed from the cluster";
     if (node_awaits_upgrade(core))
-        return WIRE_UPGRADE_TEXT;
+        return wire_trouble_text(WIRE_TROUBLE_AWAITS_UPGRADE);
     if (node->watch.was_ready)
         return NULL;
     if (core->greeting)

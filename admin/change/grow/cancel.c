@@ -90,7 +90,8 @@ static int describe_cancel(struct admin_resize *run, const char *title)
     if (order_plan_make(admin_resize_facts(run), &run->plan) == TORC_OK)
         admin_resize_show(run);
     else
-        fprintf(out, "WARNING: the cancel may have to wait: %s.\n", run->plan.refusal);
+        fprintf(out, "WARNING: the cancel may have to wait: %s.\n",
+                admin_worded(run->plan.refusal, run->plan.reason).text);
     return 0;
 }
 

@@ -87,8 +87,9 @@ static int refuse_silent(const struct admin_view *view, uint32_t node)
 static int refuse_plan(const struct admin_resize *run)
 {
     if (!run->dead)
-        return admin_fail("%s", run->plan.refusal);
-    return admin_fail("%s. %s puts a new machine in the place of a dead one", run->plan.refusal,
+        return admin_fail("%s", admin_worded(run->plan.refusal, run->plan.reason).text);
+    return admin_fail("%s. %s puts a new machine in the place of a dead one",
+                      admin_worded(run->plan.refusal, run->plan.reason).text,
                       ADMIN_COMMAND("replace %s --with MACHINE", run->command.arguments[0]));
 }
 
@@ -111,7 +112,7 @@ static int make_plan(struct admin_resize *run, struct cluster_order *ret_wish)
         if (status == TORC_OK && (silent == 0 || run->plan.is_needless || is_repair(run)))
             return 0;
         if (status == TORC_INVALID)
-            return admin_refuse("%s", run->plan.refusal);
+            return admin_refuse("%s", admin_worded(run->plan.refusal, run->plan.reason).text);
         if (silent != 0)
             admin_wait_say(&wait, "waiting for node %u, which does not answer", silent);
         if (silent == 0 || !admin_wait_next(&wait))
@@ -182,7 +183,7 @@ static int propose(struct admin_resize *run)
     admin_resize_show(run);
     /* Without new shards and vnodes, only a repair makes sense. */
     if (cluster_map_is_loading(map) && run->asked.kind != CLUSTER_ORDER_REPLACE && !has_dead(run))
-        return admin_fail("%s", cluster_loading_text(map));
+        return admin_fail("%s", admin_trouble(cluster_loading_trouble(map)).text);
     if (map->moves.paused && run->vnodes.moves > 0 && !has_dead(run))
         return admin_fail(
             "moves of vnodes are paused, so nothing was changed; %s lets them continue",
@@ -246,8 +247,10 @@ int admin_resize_plan_step(struct admin_resize *run)
         return 1;
     const enum torc_status status = order_plan_preview(admin_resize_facts(run), &run->plan);
     if (status == TORC_INVALID)
-        return admin_refuse("%s", run->plan.refusal);
-    return status == TORC_OK ? 0 : admin_fail("%s", run->plan.refusal);
+        return admin_refuse("%s", admin_worded(run->plan.refusal, run->plan.reason).text);
+    return status == TORC_OK
+               ? 0
+               : admin_fail("%s", admin_worded(run->plan.refusal, run->plan.reason).text);
 }
 
 int admin_resize_give_step(struct admin_resize *run)

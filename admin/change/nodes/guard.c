@@ -13,7 +13,8 @@ int admin_guard_stays(const struct cluster_map *map, uint32_t node)
 {
     if (!admin_guard_is_ordered_out(map, node))
         return 0;
-    return admin_fail("node %u is about to leave: %s", node, cluster_order_busy_text(&map->order));
+    return admin_fail("node %u is about to leave: %s", node,
+                      admin_trouble(cluster_order_busy_trouble(&map->order)).text);
 }
 
 void admin_guard_map_without(const struct cluster_map *map, uint32_t leaver,

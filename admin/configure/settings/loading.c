@@ -19,7 +19,7 @@ int admin_loading_set(struct admin_view *view, const char *source, bool begins)
 int admin_loading_refuse(const char *source, const char *undone)
 {
     if (strcmp(source, WIRE_SUPERSEDED_SOURCE) == 0)
-        return admin_fail(CLUSTER_SUPERSEDED_TEXT ", so nothing was %s. %s says what to do", undone,
+        return admin_fail(WIRE_SUPERSEDED_TEXT ", so nothing was %s. %s says what to do", undone,
                           ADMIN_COMMAND("status"));
     if (strcmp(source, CLUSTER_STANDBY_SOURCE) == 0)
         return admin_fail("the cluster is a standby, so nothing was %s. Give the profile of the "

@@ -163,7 +163,8 @@ static int copy(struct backup *backup)
     admin_cut_free(backup->cut);
     backup->cut = NULL;
     if (code == 0 && was_taken(backup))
-        return admin_fail("no backup was made: %s", cluster_loading_text(&backup->view.map));
+        return admin_fail("no backup was made: %s",
+                          admin_trouble(cluster_loading_trouble(&backup->view.map)).text);
     return code;
 }
 
@@ -192,7 +193,8 @@ static int make(struct backup *backup)
     admin_interrupt_catch(ADMIN_INTERRUPT_ONCE);
     for (int tries = 1, busy_tries = 0;; tries++) {
         if (lacks_keys(&backup->view.map))
-            return admin_fail("no backup was made: %s", cluster_loading_text(&backup->view.map));
+            return admin_fail("no backup was made: %s",
+                              admin_trouble(cluster_loading_trouble(&backup->view.map)).text);
         int code = try_once(backup);
         if (code != 0 && admin_is_interrupted())
             return admin_fail("interrupted: no backup was made");
@@ -286,7 +288,8 @@ static int preview(struct backup *backup, const struct admin_target_options *whe
         return admin_refuse("%s is not empty; give each backup a new directory", backup->dir);
     int code = admin_view_open(&backup->view, where);
     if (code == 0 && lacks_keys(map))
-        code = admin_fail("no backup can be made: %s", cluster_loading_text(map));
+        code = admin_fail("no backup can be made: %s",
+                          admin_trouble(cluster_loading_trouble(map)).text);
     if (code == 0) {
         struct admin_text cluster = admin_id_text(map->cluster.bytes, WIRE_ID_SIZE);
         fprintf(out, "A backup of cluster %s goes into %s.\n", cluster.text, backup->dir);

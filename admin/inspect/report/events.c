@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
+#include "lib/base/assert.h"
 #include "lib/base/log_json.h"
 
 enum { LINE_SIZE = 8192 }; /* Twice that of torc's longest line. */
@@ -32,7 +33,7 @@ json_t *admin_report_event(const char *line)
     json_t *event = parse(line);
     const char *name = admin_json_get_text(event, "event");
     if (name == NULL || json_object_get(event, "level") == NULL) {
-        const char *assertion = event == NULL ? strstr(line, "assertion failed: ") : NULL;
+        const char *assertion = event == NULL ? strstr(line, TORC_ASSERT_EVENT) : NULL;
         json_decref(event);
         return assertion == NULL ? NULL : ADMIN_JSON("assertion", assertion);
     }

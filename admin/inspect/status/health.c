@@ -57,7 +57,7 @@ static const struct trouble {
     enum admin_code code;
     bool has_advice;
 } troubles[] = {
-#define TROUBLE(name, problem, has_advice, text) {ADMIN_##problem, has_advice},
+#define TROUBLE(name, problem, has_advice, ...) {ADMIN_##problem, has_advice},
 #include "lib/wire/troubles.def"
 #undef TROUBLE
 };

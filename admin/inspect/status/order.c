@@ -125,7 +125,7 @@ void admin_status_order_verdict(const struct admin_status *status,
                                                   .bytes_left = verdict->bytes_left,
                                                   .is_blocked = order_wait_blocks(verdict->wait)};
     set_texts(ret_progress, cluster_step_name(verdict->step), order_wait_name(verdict->wait),
-              verdict->text);
+              admin_worded(verdict->text, verdict->reason).text);
     add_own_findings(status, ret_progress);
 }
 
@@ -289,8 +289,9 @@ bool admin_status_order_has_node(const struct cluster_map *map, uint32_t node)
 int admin_status_order_refuse(const struct cluster_map *map)
 {
     const struct cluster_order order = order_of(map);
-    return cluster_order_is_exclusive(&order) ? admin_fail("%s", cluster_order_busy_text(&order))
-                                              : 0;
+    return cluster_order_is_exclusive(&order)
+               ? admin_fail("%s", admin_trouble(cluster_order_busy_trouble(&order)).text)
+               : 0;
 }
 
 /* ---- For programs ---- */

@@ -36,6 +36,11 @@ static int servers_check(struct finish *finish)
     if (!admin_finish_servers_are_steady(finish, &error))
         return admin_fail("%s. " CLOSED, error.text);
     const struct admin_tool_report *report = admin_finish_follower_report(finish->site.view);
+    /* Only since 0.24 does a follower send its interval, and the kind of its trouble. */
+    if (report != NULL && report->interval_ms == 0 && report->trouble[0] != '\0')
+        return admin_fail(
+            "the follower reports: %s. Fix that, or start the follower of this version. " CLOSED,
+            report->trouble);
     if (report == NULL || !report->is_superseded)
         return 0;
     return admin_fail(

@@ -212,6 +212,7 @@ static void report_send(const struct admin_reporter *reporter, const struct sigh
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
                                              .phase = phase_names[sight->phase],
                                              .trouble = sight->trouble.text,
+                                             .interval_ms = REPORT_MS,
                                              .lag_bytes = sight->lag_bytes,
                                              .lag_ms = sight->lag_ms,
                                              .point_ms = sight->reached_ms,

@@ -6,6 +6,7 @@
 #include "lib/base/hash.h"
 #include "lib/base/hlc.h"
 #include "lib/base/search.h"
+#include "lib/wire/troubles.h"
 
 enum {
     BATCH_SIZE_MIN = 32 << 10,
@@ -264,8 +265,7 @@ static const char *outcome_text(uint64_t outcome)
     case SHARD_LOAD_NOT_OWNED:
         return "has given a vnode away";
     case SHARD_LOAD_HAS_HISTORY:
-        return "takes no rows while its own cluster has a history; `torc-admin history stop` ends "
-               "that";
+        return wire_trouble_text(WIRE_TROUBLE_STANDBY_HAS_HISTORY);
     default:
         return "gives an unknown answer; use the torc-admin of the nodes' version";
     }
@@ -308,7 +308,7 @@ static void refusal_take(struct admin_feeder *feeder, const struct shard *shard,
 {
     const char *text = "refuses the request; use the torc-admin of the nodes' version";
     if (status == TORC_FULL)
-        text = "takes no rows, since a disk is nearly full; `torc-admin status` names the node";
+        text = wire_trouble_text(WIRE_TROUBLE_STANDBY_DISK_FULL);
     else if (status == TORC_DENIED)
         text = "refuses this key; a standby needs one with the role admin";
     if (status == TORC_TOO_LARGE)
@@ -349,7 +349,7 @@ static void answer_take(struct admin_feeder *feeder, struct shard *shard,
         if (answer->status == WIRE_TOO_EARLY)
             feeder->lifetime_ms = LIFETIME_MIN_MS;
         if (answer->status == WIRE_BUSY && answer->detail >= WIRE_BUSY_KEY)
-            shard->obstacle = "has locked keys; `torc-admin txn list` shows why";
+            shard->obstacle = wire_trouble_text(WIRE_TROUBLE_STANDBY_LOCKED);
         else if (answer->status == WIRE_BUSY) /* The leader works, and only asks for less. */
             shard->waiting_since_ms = now_ms;
         shard->is_silent = false;

@@ -97,6 +97,9 @@ static void tell(struct follower *follower, const char *phase, const char *troub
         return;
     follower->site.phase = phase;
     follower->site.trouble = follower->trouble;
+    const struct admin_loader *loader = follower->site.loader;
+    follower->site.reason = trouble == admin_loader_failure(loader) ? admin_loader_reason(loader)
+                                                                    : (struct wire_reason){0};
 }
 
 static int rest(struct follower *follower, const char *phase, const char *trouble, uint64_t wait_ms)

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "admin/cli/command.h"
 #include "admin/cli/text.h"
 #include "admin/data/points/lineage.h"
 #include "admin/services/standby/loader_int.h"
@@ -59,11 +60,26 @@ const char *admin_loader_failure(const struct admin_loader *loader)
     return loader->failure;
 }
 
+struct wire_reason admin_loader_reason(const struct admin_loader *loader)
+{
+    return loader->reason;
+}
+
 bool loader_fail(struct admin_loader *loader, enum admin_loader_status status, const char *format,
                  ...)
 {
     ADMIN_FORMAT(loader->failure, format);
+    loader->reason = (struct wire_reason){0};
     loader->status = status;
+    return false;
+}
+
+/* Ends the failure with the text of a code. `status` words that anew, since it may run with other options. */
+static bool failure_advise(struct admin_loader *loader, enum wire_trouble trouble)
+{
+    loader->reason =
+        (struct wire_reason){.code = trouble, .detail_size = (uint32_t)strlen(loader->failure)};
+    ADMIN_APPEND(loader->failure, "%s", admin_trouble(trouble).text);
     return false;
 }
 
@@ -170,10 +186,12 @@ static bool feeder_is_well(struct admin_loader *loader)
         return false;
     if (failure.status == ADMIN_FEEDER_COUNT_DIFFERS)
         loader->miscounted_group = group;
-    return loader_fail(loader,
-                       failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED
-                                                               : ADMIN_LOADER_FAILED,
-                       "shard %u %s", group, failure.text);
+    const enum wire_trouble trouble = wire_trouble_at(failure.text);
+    (void)loader_fail(loader,
+                      failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED
+                                                              : ADMIN_LOADER_FAILED,
+                      "shard %u %s", group, trouble == WIRE_TROUBLE_NONE ? failure.text : "");
+    return failure_advise(loader, trouble);
 }
 
 /* Drives the feeder until that shard's queue has room, or with SIZE_MAX until all requests are answered. */
@@ -425,11 +443,13 @@ static bool fits(struct admin_loader *loader, const struct admin_history_head *h
                            "the source has %u vnodes, and this cluster has %u. Make the standby "
                            "with the same number",
                            1U << head->vnode_bits, 1U << map->vnode_bits);
-    if (head->feature_level > map->feature_level)
-        return loader_fail(
+    if (head->feature_level > map->feature_level) {
+        (void)loader_fail(
             loader, ADMIN_LOADER_FAILED, "the standby cannot load point %" PRIu64 ": %s",
             head->number,
             base_level_refusal(map->feature_level, head->feature_level, "that point").text);
+        return failure_advise(loader, WIRE_TROUBLE_NEEDS_LEVEL);
+    }
     return true;
 }
 

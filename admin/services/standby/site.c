@@ -47,6 +47,7 @@ static struct admin_tool_report report_of(const struct admin_site *site)
         .kind = ADMIN_TOOL_STANDBY,
         .phase = standby->images_total > 0 ? "loading images" : site->phase,
         .trouble = site->trouble,
+        .reason = site->reason,
         .interval_ms = standby->position.interval_ms,
         .source = admin_sites_tag(standby->position.source.bytes),
         .point = standby->position.base.number,

@@ -96,7 +96,8 @@ static int source_check(struct handover *handover)
     const char *name = handover->from.name;
     if (cluster_map_is_superseded(map) ||
         (cluster_map_is_loading(map) && map->settings.mark != WIRE_MARK_STANDBY))
-        return admin_fail("%s cannot hand over: %s", name, cluster_loading_text(map));
+        return admin_fail("%s cannot hand over: %s", name,
+                          admin_trouble(cluster_loading_trouble(map)).text);
     if (map->settings.history.id == 0)
         return admin_fail("%s has no history, so the standby cannot get its last writes", name);
     if (site->view.status.map == NULL || admin_map_moves_left(site->view.status.map) > 0 ||

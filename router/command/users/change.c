@@ -10,6 +10,7 @@
 #include "lib/base/level_refusal.h"
 #include "lib/base/levels.h"
 #include "lib/base/word.h"
+#include "lib/wire/troubles.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
 #include "router/command/users/users.h"
@@ -186,10 +187,10 @@ static void attempt(struct router *router, struct router_change *change)
         end(router, "error");
     } else if (sent.set != NULL &&
                map->feature_level < acl_text_level_for_previous_release(sent.set->rules)) {
-        fail(router, "error", "ERR ",
-             base_level_refusal(map->feature_level, CLUSTER_LEVEL_SAFE,
-                                "rules on databases or limits")
-                 .text);
+        struct base_level_refusal refusal = base_level_refusal(
+            map->feature_level, CLUSTER_LEVEL_SAFE, "rules on databases or limits");
+        (void)wire_trouble_append(refusal.text, sizeof(refusal.text), WIRE_TROUBLE_NEEDS_LEVEL, 0);
+        fail(router, "error", "ERR ", refusal.text);
     } else {
         if (change->deletes)
             deletion_prepare(router, change, &sent);

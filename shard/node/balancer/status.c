@@ -33,7 +33,8 @@ Torc__Wire__BalancerStatus *node_balancer_format_status(const struct node_balanc
         return NULL;
     torc__wire__balancer_status__init(message);
     message->state = (char *)(uintptr_t)balancer_state_name(verdict->state);
-    (void)balancer_format_verdict(verdict, memory->text);
+    const struct wire_reason reason = balancer_format_verdict(verdict, memory->text);
+    WIRE_REASON_SET(message, reason);
     message->text = memory->text;
     message->left_ms = verdict->left_ms;
     message->most_per_mille = verdict->decision.before_per_mille;
@@ -69,6 +70,7 @@ Torc__Wire__OrderStatus *node_balancer_format_order(const struct node_balancer *
     memory->step = (char *)(uintptr_t)cluster_step_name(verdict->step);
     memory->wait = (char *)(uintptr_t)order_wait_name(verdict->wait);
     memory->text = (char *)(uintptr_t)verdict->text;
+    WIRE_REASON_SET(memory, verdict->reason);
     memory->subject = verdict->subject;
     memory->count = verdict->count;
     memory->bytes_left = verdict->bytes_left;

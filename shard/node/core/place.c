@@ -27,6 +27,7 @@ void node_send_result(struct node_core *node, uint64_t route, uint64_t id, enum 
     result.id = id;
     result.status = (uint32_t)status;
     result.text = (char *)(uintptr_t)text;
+    result.trouble_code = wire_trouble_at(text);
     result.leader_node = leader_node;
     if (route == PLACE_SELF)
         node_handle_result(node, &result);
@@ -44,9 +45,7 @@ static const char *recovery_refusal(const struct node_core *node, const Torc__Wi
     else if (place->change_case == TORC__WIRE__PLACE__CHANGE_RECOVER_OPEN)
         number = place->recover_open->number;
     else
-        return node_holds(node) ? "a recovery from a lost majority has not ended; `torc-admin "
-                                  "status` says how to finish it"
-                                : NULL;
+        return node_holds(node) ? wire_trouble_text(WIRE_TROUBLE_RECOVERING) : NULL;
     return number != 0 && number == node->fence.note.number
                ? NULL
                : "the leader of shard 0 obeys another run of `torc-admin recover`";
@@ -72,7 +71,7 @@ void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__P
     }
     const char *refusal = recovery_refusal(node, place);
     if (!node_serves(node) && place->change_case != TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
-        refusal = WIRE_UPGRADE_TEXT;
+        refusal = wire_trouble_text(WIRE_TROUBLE_AWAITS_UPGRADE);
     if (refusal == NULL)
         refusal = users_refusal(node, place);
     if (refusal != NULL && shard_placement_leader_node(replica->placement) == node->config.id) {

@@ -93,9 +93,12 @@ static void fill_move(const struct node_core *node, const struct shard_moves *mo
         return;
     snprintf(to->text, sizeof(to->text),
              "a transaction over several shards holds a lock on one of its keys: request %llu of "
-             "client %016llx%016llx; `torc-admin txn show %016llx` says what it waits for",
+             "client %016llx%016llx",
              (unsigned long long)age.number, (unsigned long long)age.client_high,
-             (unsigned long long)age.client_low, (unsigned long long)node_txn_id(&age));
+             (unsigned long long)age.client_low);
+    const struct wire_reason reason = wire_trouble_append(
+        to->text, sizeof(to->text), WIRE_TROUBLE_VNODE_LOCKED, node_txn_id(&age));
+    WIRE_REASON_SET(&to->status, reason);
     to->status.obstacle = to->text;
 }
 

@@ -37,6 +37,39 @@ Test(command, suggested_commands_get_only_options_that_they_take)
     EXPECT("cluster invite", "torc-admin cluster invite --profile dr");
 }
 
+/* The advice in a node's sentence comes from its code. A sentence without a known code is never touched. */
+Test(command, advice_of_nodes_gets_the_options)
+{
+    admin_cluster_option_add("--key-file", "k");
+    char said[256] = "shard 7 is not `torc-admin status`";
+    struct wire_reason reason =
+        wire_trouble_append(said, sizeof(said), WIRE_TROUBLE_SHARD_HAS_VNODES, 7);
+    cr_assert_str_eq(said, "shard 7 is not `torc-admin status`. `torc-admin rebalance --weight "
+                           "7=0` moves them to the other shards");
+    cr_assert_str_eq(admin_worded(said, reason).text,
+                     "shard 7 is not `torc-admin status`. `torc-admin rebalance --weight 7=0 "
+                     "--key-file k` moves them to the other shards");
+    reason.code = WIRE_TROUBLE_COUNT;
+    cr_assert_str_eq(admin_worded(said, reason).text, said);
+    cr_assert_str_eq(admin_worded(said, (struct wire_reason){0}).text, said);
+    reason = (struct wire_reason){WIRE_TROUBLE_VNODE_LOCKED, UINT32_MAX, 0xab};
+    cr_assert_str_eq(
+        admin_worded("locked", reason).text,
+        "locked; `torc-admin txn show 00000000000000ab --key-file k` says what it waits for");
+}
+
+/* Without options, the tool says what the node says, and a static text leads back to its code. */
+Test(command, each_code_has_one_wording)
+{
+    for (enum wire_trouble code = 0; code < WIRE_TROUBLE_COUNT; code++) {
+        char said[256] = "";
+        (void)wire_trouble_append(said, sizeof(said), code, 0);
+        cr_assert_str_eq(admin_trouble(code).text, said);
+        cr_assert_eq(wire_trouble_at(wire_trouble_text(code)), code);
+        cr_assert_eq(wire_trouble_at(said), WIRE_TROUBLE_NONE);
+    }
+}
+
 /* Users of ./dev read commands of ./dev. */
 Test(command, suggested_commands_are_as_typed)
 {

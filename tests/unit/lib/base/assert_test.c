@@ -40,5 +40,5 @@ Test(assert, message_names_expression_file_and_line)
     int status = 0;
     cr_assert_eq(waitpid(child, &status, 0), child);
     cr_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
-    cr_assert_str_eq(said, "assertion failed: slot > 0 at paxos/window.c:17\n");
+    cr_assert_str_eq(said, "event=assertion_failed at=paxos/window.c:17 condition=\"slot > 0\"\n");
 }

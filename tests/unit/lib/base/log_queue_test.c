@@ -135,7 +135,7 @@ Test(log_queue, last_words_get_out)
     pid_t child = flood_and_abort(ends[1]);
     close(ends[1]);
     for (FILE *in = fdopen(ends[0], "r"); fgets(line, sizeof(line), in) != NULL;)
-        found |= strcmp(line, "assertion failed: last words at here:1\n") == 0;
+        found |= strcmp(line, "event=assertion_failed at=here:1 condition=\"last words\"\n") == 0;
     cr_assert(found);
     cr_assert_eq(waitpid(child, NULL, 0), child);
 }

@@ -11,7 +11,8 @@ Test(balancer, each_state_has_a_sentence)
         struct balancer_verdict verdict;
         memset(&verdict, 0xfe, sizeof(verdict));
         verdict.state = state;
-        size_t length = strlen(balancer_format_verdict(&verdict, texts[state]));
+        (void)balancer_format_verdict(&verdict, texts[state]);
+        size_t length = strlen(texts[state]);
         cr_assert(length > 0 && length < BALANCER_TEXT_SIZE - 1);
         cr_assert_null(strchr(texts[state], '"'));
         for (enum balancer_state other = 0; other < state; other++) {
@@ -31,8 +32,8 @@ Test(balancer, a_wait_has_its_figures)
                                                           .subject = 3,
                                                           .before_per_mille = 1655,
                                                           .lasted_ms = 1500}};
+    cr_assert_eq(balancer_format_verdict(&verdict, text).code, WIRE_TROUBLE_NONE);
     cr_assert_str_eq(
-        balancer_format_verdict(&verdict, text),
-        "shard 3 has 1.66 times its share of the load; the imbalance has lasted 1.5 s, "
-        "and must last 1 min 35 s more");
+        text, "shard 3 has 1.66 times its share of the load; the imbalance has lasted 1.5 s, "
+              "and must last 1 min 35 s more");
 }

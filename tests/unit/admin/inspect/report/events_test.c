@@ -21,8 +21,8 @@ Test(report_events, both_formats_may_follow_a_prefix_of_the_journal)
     cr_assert_str_eq(kept("ts=T level=info event=leads group=2"), json);
     cr_assert_str_eq(kept("Jan 02 a torc-shard[7]: ts=T level=info event=leads group=2"), json);
     cr_assert_str_eq(kept(json), json);
-    cr_assert_str_eq(kept("a[7]: assertion failed: x at a.c:1"),
-                     "{\"assertion\":\"assertion failed: x at a.c:1\"}");
+    cr_assert_str_eq(kept("a[7]: event=assertion_failed at=a.c:1"),
+                     "{\"assertion\":\"event=assertion_failed at=a.c:1\"}");
 }
 
 Test(report_events, typed_text_is_left_out)

@@ -74,7 +74,8 @@ Test(node_gates, an_unmarked_node_logs_nothing_and_sends_no_message_of_a_replica
     const Torc__Wire__StatusReply *status = trio_status(trio, LONE_NODE);
     cr_assert(status->level == OLD && status->map_version == 1);
     cr_assert_str_eq(status->trouble, "", "`torc-admin upgrade` refuses a node with trouble");
-    cr_assert_str_eq(status->replicas[LONE_GROUP]->trouble, WIRE_UPGRADE_TEXT);
+    cr_assert_str_eq(status->replicas[LONE_GROUP]->trouble,
+                     wire_trouble_text(WIRE_TROUBLE_AWAITS_UPGRADE));
     cr_assert(strstr(shard_node_why_not_ready(trio_node(trio, LONE_NODE)), "`torc-admin upgrade`"));
 }
 

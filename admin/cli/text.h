@@ -47,6 +47,10 @@ bool admin_fail_into(char *failure, size_t failure_size, const char *format, ...
 /* Keeps the first failure, since later ones mostly follow from it. */
 #define ADMIN_FAIL_FIRST(array, ...)                                                               \
     ((void)((array)[0] == '\0' && ADMIN_FAIL_INTO(array, __VA_ARGS__)))
+/* The same for a struct with a code in `outcome` and a text in `failure`. */
+#define ADMIN_FAIL_FIRST_AS(code, result, ...)                                                     \
+    ((void)((result).failure[0] == '\0' &&                                                         \
+            ((result).outcome = (code), ADMIN_FAIL_INTO((result).failure, __VA_ARGS__))))
 /* Takes the reason from a function that fails into a buffer, as those of lib/ do. Like errno, it must be used at once:
  * `if (net_key_file_read(path, admin_why, &pair) != TORC_OK) return admin_fail("%s", admin_why);` */
 extern thread_local char admin_why[ADMIN_TEXT_SIZE];

@@ -24,16 +24,17 @@ static size_t wanted_count(size_t present, uint32_t idle_cpus, size_t most)
 
 /* ---- Nodes ---- */
 
-static bool leads_keys(const struct admin_replica_report *replica)
+static bool leads_keys(const struct admin_status *status,
+                       const struct admin_replica_report *replica)
 {
-    return replica->group != CLUSTER_PLACEMENT_GROUP && admin_report_leads(replica);
+    return replica->group != CLUSTER_PLACEMENT_GROUP && admin_status_is_leader(status, replica);
 }
 
-static size_t led_shards(const struct admin_node_report *report)
+static size_t led_shards(const struct admin_status *status, const struct admin_node_report *report)
 {
     size_t count = 0;
     for (size_t i = 0; i < report->replica_count; i++)
-        count += leads_keys(&report->replicas[i]);
+        count += leads_keys(status, &report->replicas[i]);
     return count;
 }
 
@@ -41,15 +42,15 @@ static size_t led_shards(const struct admin_node_report *report)
 static bool leads_too_many(const struct admin_status *status,
                            const struct admin_node_report *report)
 {
-    size_t led = led_shards(report);
+    size_t led = led_shards(status, report);
     if (status->map->preferred_zone[0] != '\0')
         return false;
     for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
-        if (at.report->pacing != NULL || at.report->slow || led_shards(at.report) + 2 > led)
+        if (at.report->pacing != NULL || at.report->slow || led_shards(status, at.report) + 2 > led)
             continue;
         for (size_t i = 0; i < report->replica_count; i++) {
             if (admin_report_replica(at.report, report->replicas[i].group) != NULL &&
-                leads_keys(&report->replicas[i]))
+                leads_keys(status, &report->replicas[i]))
                 return true;
         }
     }

@@ -19,7 +19,6 @@ struct item {
 static json_t *item_json(const struct item *item)
 {
     const struct monitor_pace *pace = &item->pace;
-    char why[MONITOR_PACE_TEXT_SIZE];
     struct admin_text text = {""};
     if (item->router != NULL)
         admin_text_add(&text, "the router at %s", item->router);
@@ -31,7 +30,7 @@ static json_t *item_json(const struct item *item)
         admin_text_add(&text, "its loop is saturated beside %u idle CPU%s", item->idle_cpus,
                        item->idle_cpus == 1 ? "" : "s");
     else
-        admin_text_add(&text, "%s", monitor_pace_why(pace, why));
+        admin_text_add(&text, "%s", monitor_pace_why(pace, admin_why));
     const struct admin_text summary = text;
     admin_text_add(&text, " (");
     if (pace->bytes_per_s > 0)

@@ -369,6 +369,11 @@ bool admin_report_leads(const struct admin_replica_report *replica)
     return replica->role == CONSENSUS_LEADER && replica->serving;
 }
 
+bool admin_rank_wins(bool leads, struct base_generation rank, const struct base_generation *best)
+{
+    return leads && (best == NULL || base_generation_compare(rank, *best) > 0);
+}
+
 struct base_generation admin_report_rank(const struct admin_replica_report *replica)
 {
     return replica->lost ? (struct base_generation){0} : replica->generation;

@@ -163,7 +163,7 @@ struct admin_tool_report { /* ToolReport */
     enum admin_tool kind;
     enum admin_promotion promotion;
     const char *phase, *trouble;
-    struct wire_reason reason; /* Of the trouble. Only a sender sets it. */
+    struct wire_reason reason; /* The code of `trouble`. Only a sender sets it. */
     uint64_t age_ms, interval_ms, point, point_ms, oldest_ms, lag_bytes, lag_ms;
     uint64_t promotion_wait_ms, source, verified_age_ms, damaged_objects, keep_ms;
     uint32_t vnodes_missing;
@@ -263,6 +263,8 @@ bool admin_report_is_up(const struct admin_node_report *report);
 /* Whether the replica says that it leads and serves. A replaced leader may not have noticed yet, so of several such
  * replicas the one with the highest admin_report_rank leads. That is all zero if the replica is lost. */
 bool admin_report_leads(const struct admin_replica_report *replica);
+/* If several replicas say that they lead, the highest rank wins. `best` is the rank of the winner so far, or NULL. */
+bool admin_rank_wins(bool leads, struct base_generation rank, const struct base_generation *best);
 struct base_generation admin_report_rank(const struct admin_replica_report *replica);
 
 /* Returns the node's replica of the group, or NULL. */

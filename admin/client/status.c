@@ -457,14 +457,14 @@ void admin_status_free(struct admin_status *status)
 struct admin_shard admin_status_shard(const struct admin_status *status, uint32_t id)
 {
     struct admin_shard shard = {id, admin_map_group(status->map, id), .size = &admin_unreported};
+    struct base_generation best = {0};
     for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
         const struct admin_replica_report *replica = admin_report_replica(at.report, id);
         if (replica == NULL)
             continue;
-        if (admin_report_leads(replica) &&
-            (shard.leader == NULL ||
-             base_generation_compare(admin_report_rank(replica), admin_report_rank(shard.leader)) >
-                 0)) {
+        if (admin_rank_wins(admin_report_leads(replica), admin_report_rank(replica),
+                            shard.leader == NULL ? NULL : &best)) {
+            best = admin_report_rank(replica);
             shard.leader = replica;
             shard.leader_report = at.report;
             shard.leader_node = at.report->node;

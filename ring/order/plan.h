@@ -56,7 +56,7 @@ struct order_plan { /* About 600 KiB. Start with all zero. */
     /* Only from order_plan_preview: the cluster is as the order wants it, and the plan is ordinary balancing. */
     bool is_needless;
     char refusal[ORDER_TEXT_SIZE];
-    struct wire_reason reason; /* Of the refusal. */
+    struct wire_reason reason; /* The code of `refusal`. */
 };
 
 /* Replaces the plan. After a failure, `refusal` says what is wrong and what helps.

@@ -39,7 +39,7 @@ struct order_verdict {
     uint64_t bytes_left;  /* In this step and the later ones. A copy counts until it has ended. */
     uint64_t vnode_bytes; /* The part of it that is in moving vnodes. */
     char text[ORDER_TEXT_SIZE]; /* For people, without a capital or a full stop. */
-    struct wire_reason reason;  /* Of the text. */
+    struct wire_reason reason;  /* The code of `text`. */
 };
 
 const char *order_wait_name(enum order_wait wait);

@@ -45,16 +45,6 @@ struct admin_instant {
     struct admin_cut_result result;
 };
 
-/* The first failure counts. */
-__attribute__((format(printf, 3, 4))) static void
-fail(struct admin_instant *instant, enum admin_cut_outcome outcome, const char *format, ...)
-{
-    if (instant->result.outcome != ADMIN_CUT_TAKEN)
-        return;
-    instant->result.outcome = outcome;
-    ADMIN_FORMAT(instant->result.failure, format);
-}
-
 static bool has_failed(const struct admin_instant *instant)
 {
     return instant->result.outcome != ADMIN_CUT_TAKEN;
@@ -173,14 +163,14 @@ static void leader_note(struct admin_instant *instant, const struct cluster_map_
     /* A leader with a hole from before its sums would pass every check of its own. */
     uint32_t differing = admin_cut_survey_differing(&instant->survey, group);
     if (leader == NULL || peer_of(instant, leader->node) == NULL) {
-        fail(instant, ADMIN_CUT_FAILED, "shard %u has no leader", group->id);
+        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result, "shard %u has no leader", group->id);
     } else if (differing != 0) {
-        fail(instant, ADMIN_CUT_FAILED,
-             "shard %u has other rows on node %u than on its leader, which %s shows", group->id,
-             differing, ADMIN_COMMAND("verify"));
+        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result,
+                            "shard %u has other rows on node %u than on its leader, which %s shows",
+                            group->id, differing, ADMIN_COMMAND("verify"));
     } else if (leader->commits_long && instant->wish.yields) {
-        fail(instant, ADMIN_CUT_LONG_COMMIT, "node %u is committing a long transaction",
-             leader->node);
+        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_LONG_COMMIT, instant->result,
+                            "node %u is committing a long transaction", leader->node);
     } else {
         result->lacks_sums |= leader->is_counting;
         result->shards[result->shard_count] = group->id;
@@ -194,8 +184,8 @@ static void leaders_note(struct admin_instant *instant)
     struct admin_cut_result *result = &instant->result;
     admin_cut_survey_sort(&instant->survey);
     if (instant->newest_version == 0)
-        fail(instant, ADMIN_CUT_FAILED,
-             "no node answers: all are down or cut off, or refuse this key");
+        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result,
+                            "no node answers: all are down or cut off, or refuse this key");
     instant->next_group = instant->map.next_group;
     result->lacks_sums = false;
     for (uint32_t g = 1; g < instant->map.group_count; g++)
@@ -209,7 +199,7 @@ static void leaders_check(struct admin_instant *instant)
     struct admin_cut_result *result = &instant->result;
     admin_cut_survey_sort(&instant->survey);
     if (instant->map.next_group != instant->next_group)
-        fail(instant, ADMIN_CUT_FAILED, "a shard was added");
+        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result, "a shard was added");
     for (size_t i = 0; i < result->shard_count; i++) {
         const struct admin_seen_replica *leader =
             admin_cut_survey_leader(&instant->survey, result->shards[i]);
@@ -218,7 +208,8 @@ static void leaders_check(struct admin_instant *instant)
             admin_cut_survey_confirms(&instant->survey, leader))
             result->clocks[i] = (struct admin_shard_clock){leader->clock, leader->clock_ahead_ms};
         else
-            fail(instant, ADMIN_CUT_FAILED, "shard %u has changed its leader", result->shards[i]);
+            ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result,
+                                "shard %u has changed its leader", result->shards[i]);
     }
 }
 
@@ -266,13 +257,15 @@ static void round_end(struct admin_instant *instant, uint64_t now_us)
     const struct peer *late = awaited(instant);
     enum round round = instant->round;
     if (late != NULL && round == HOLD)
-        fail(instant, ADMIN_CUT_LAPSED, "node %u does not answer within %u ms", late->node,
-             instant->wish.hold_ms);
+        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_LAPSED, instant->result,
+                            "node %u does not answer within %u ms", late->node,
+                            instant->wish.hold_ms);
     else if (late != NULL && round == DRAIN)
-        fail(instant, ADMIN_CUT_FAILED, "node %u does not answer, or waits for the end of a round",
-             late->node);
+        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result,
+                            "node %u does not answer, or waits for the end of a round", late->node);
     else if (late != NULL && !asks_status(round) && round != END)
-        fail(instant, ADMIN_CUT_FAILED, "node %u does not answer", late->node);
+        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result, "node %u does not answer",
+                            late->node);
     if (instant->held_at_us != BASE_NEVER &&
         (round == END || (round == RELEASE && !has_failed(instant)))) {
         instant->result.span_us = now_us - instant->held_at_us;
@@ -341,8 +334,9 @@ static void map_take(struct admin_instant *instant, struct peer *peer,
     if (cluster_map_read(reply->map, &instant->map) == TORC_OK)
         peers_follow_map(instant, old_count);
     else
-        fail(instant, ADMIN_CUT_FAILED,
-             "the cluster's map cannot be read; use the torc-admin of the nodes' version");
+        ADMIN_FAIL_FIRST_AS(
+            ADMIN_CUT_FAILED, instant->result,
+            "the cluster's map cannot be read; use the torc-admin of the nodes' version");
 }
 
 /* A node refuses a RELEASE if its hold has ended by itself. */
@@ -360,11 +354,10 @@ static void step_take(struct admin_instant *instant, struct peer *peer,
     if (instant->round == RELEASE && told_us > instant->told_us)
         instant->told_us = told_us;
     if (result->status != TORC_OK && instant->round != END)
-        fail(instant,
-             result->status == TORC_BUSY ? ADMIN_CUT_LONG_COMMIT
-             : instant->round == RELEASE ? ADMIN_CUT_LAPSED
-                                         : ADMIN_CUT_FAILED,
-             "node %u %s", peer->node, result->text);
+        ADMIN_FAIL_FIRST_AS(result->status == TORC_BUSY ? ADMIN_CUT_LONG_COMMIT
+                            : instant->round == RELEASE ? ADMIN_CUT_LAPSED
+                                                        : ADMIN_CUT_FAILED,
+                            instant->result, "node %u %s", peer->node, result->text);
 }
 
 void admin_instant_receive(struct admin_instant *instant, const struct wire_envelope *envelope,
@@ -381,7 +374,8 @@ void admin_instant_receive(struct admin_instant *instant, const struct wire_enve
         step_take(instant, peer, body, envelope->payload, now_us);
     } else if (envelope->type == WIRE_TYPE_DENIED && peer->is_asked) {
         peer->is_asked = false;
-        fail(instant, ADMIN_CUT_DENIED, "%s", admin_answer_of(envelope, body).text);
+        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_DENIED, instant->result, "%s",
+                            admin_answer_of(envelope, body).text);
     }
     advance(instant, now_us);
 }

@@ -80,8 +80,8 @@ const struct admin_seen_replica *admin_cut_survey_leader(const struct admin_cut_
     for (size_t i = first_of(survey, shard);
          i < survey->count && survey->replicas[i].shard == shard; i++) {
         const struct admin_seen_replica *seen = &survey->replicas[i];
-        if (seen->leads &&
-            (leader == NULL || base_generation_compare(seen->generation, leader->generation) > 0))
+        if (admin_rank_wins(seen->leads, seen->generation,
+                            leader == NULL ? NULL : &leader->generation))
             leader = seen;
     }
     return leader;

@@ -94,10 +94,10 @@ bool admin_password_read(const char *path, char ret_password[ADMIN_PASSWORD_SIZE
 
 int admin_password_check(const char *path)
 {
-    char error[NET_KEY_ERROR_SIZE], password[ADMIN_PASSWORD_SIZE];
-    enum torc_status status = password_read(path, error, password);
+    char password[ADMIN_PASSWORD_SIZE];
+    enum torc_status status = password_read(path, admin_why, password);
     explicit_bzero(password, sizeof(password));
-    return status == TORC_OK || status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", error);
+    return status == TORC_OK || status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", admin_why);
 }
 
 /* The password goes through the environment, since other users can read a process's arguments. */

@@ -43,10 +43,9 @@ static size_t ids_read(const char *profile, char error[NET_KEY_ERROR_SIZE],
 size_t admin_sites_read(const char *profile, uint64_t ret_tags[ADMIN_SITES_MAX])
 {
     struct wire_id ids[ADMIN_SITES_MAX];
-    char error[NET_KEY_ERROR_SIZE];
-    size_t count = ids_read(profile, error, ids);
-    if (error[0] != '\0')
-        fprintf(stderr, "warning: the other sites are unknown: %s\n", error);
+    size_t count = ids_read(profile, admin_why, ids);
+    if (admin_why[0] != '\0')
+        fprintf(stderr, "warning: the other sites are unknown: %s\n", admin_why);
     for (size_t i = 0; i < count; i++)
         ret_tags[i] = admin_sites_tag(ids[i].bytes);
     return count;

@@ -136,7 +136,8 @@ static bool has_failed_check(const struct call *call)
     return !has_results(call) && torc_reply_status(call->reply) == TORC_CONDITION;
 }
 
-static bool fail(const struct call *call)
+/* Prints why the call has failed, and returns false. */
+static bool reply_explain(const struct call *call)
 {
     const char *text = torc_reply_text(call->reply);
     return admin_fail_false(
@@ -290,7 +291,7 @@ static bool batches_send(struct admin_refill *refill, bool writes)
     bool good = true;
     for (size_t i = 0; i < refill->batch_count; i++) {
         if (!batch_settle(refill, &refill->batches[i], &refill->calls[i], writes) && good)
-            good = fail(&refill->calls[i]);
+            good = reply_explain(&refill->calls[i]);
     }
     return admin_ledger_flush(refill->ledger) && good;
 }
@@ -394,7 +395,7 @@ static bool part_send(struct admin_refill *refill, const struct admin_record *re
     refill->staged_parts++; /* Also after a failure, so that the stage is aborted. */
     return (has_results(refill->calls) &&
             result_status(refill->calls, torc_reply_count(refill->calls->reply) - 1) == TORC_OK) ||
-           fail(refill->calls);
+           reply_explain(refill->calls);
 }
 
 /* The key stays locked from here until its last part is written, so no client can create it meanwhile. */
@@ -407,7 +408,7 @@ static bool stage_open(struct admin_refill *refill, const struct admin_offer *of
     op_add(refill->calls, read_of(refill, record, offer->is_too_large));
     calls_run(refill);
     if (!has_results(refill->calls))
-        return fail(refill->calls);
+        return reply_explain(refill->calls);
     enum admin_fate fate = fate_of(refill, record, torc_reply_result(refill->calls->reply, 0),
                                    end_ms_of(record), offer->is_too_large);
     if (fate != ADMIN_FATES)
@@ -437,7 +438,7 @@ static bool stage_commit(struct admin_refill *refill, const struct admin_offer *
         return settle(refill, offer, ADMIN_FATE_BUSY);
     }
     if (!has_results(refill->calls))
-        return fail(refill->calls);
+        return reply_explain(refill->calls);
     refill->staged_parts = 0;
     if (!settle(refill, offer, ADMIN_FATE_RESTORED))
         return false;
@@ -487,7 +488,7 @@ bool admin_refill_functions(struct admin_refill *refill, struct base_bytes row,
     op_add(refill->calls, op);
     calls_run(refill);
     if (!has_results(refill->calls))
-        return fail(refill->calls);
+        return reply_explain(refill->calls);
     const struct torc_result *found = torc_reply_result(refill->calls->reply, 0);
     if (found->bytes.size > 0) {
         *ret_fate = base_bytes_equal(row, base_bytes_of(found->bytes.data, found->bytes.size))
@@ -506,7 +507,7 @@ bool admin_refill_functions(struct admin_refill *refill, struct base_bytes row,
         status = torc_reply_status(refill->calls->reply);
     }
     if (status != TORC_OK && status != TORC_CONDITION)
-        return fail(refill->calls);
+        return reply_explain(refill->calls);
     *ret_fate = status == TORC_OK ? ADMIN_FUNCTIONS_RESTORED : ADMIN_FUNCTIONS_DIFFER;
     return true;
 }

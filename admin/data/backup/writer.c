@@ -35,8 +35,8 @@ struct admin_writer {
     struct batch batches[BATCHES_MAX], *open;
     size_t count, size; /* These sum up the batches that are not free. */
     struct admin_patience patience;
-    uint64_t version; /* The collection that is being written in parts has it now. */
-    bool has_failed;
+    uint64_t version;          /* The collection that is being written in parts has it now. */
+    struct admin_text failure; /* Empty: there is none. */
 };
 
 struct admin_writer *admin_writer_new(const struct admin_view *view)
@@ -54,19 +54,10 @@ struct admin_writer *admin_writer_new(const struct admin_view *view)
 
 void admin_writer_free(struct admin_writer *writer)
 {
-    writer->has_failed = true; /* Calls that end now need no message. */
     torc_close(writer->torc);
     for (size_t i = 0; i < BATCHES_MAX; i++)
         torc_request_free(writer->batches[i].request);
     base_free(base_allocator_system(), writer, sizeof(*writer));
-}
-
-static void fail(struct admin_writer *writer, const char *reason)
-{
-    if (!writer->has_failed)
-        admin_fail("the cluster takes no more keys: %s; %s may say more", reason,
-                   ADMIN_COMMAND("status"));
-    writer->has_failed = true;
 }
 
 static void on_reply(void *context, const struct torc_reply *reply)
@@ -83,14 +74,17 @@ static void on_reply(void *context, const struct torc_reply *reply)
     for (size_t i = 0; i < torc_request_count(batch->request); i++) {
         const struct torc_result *result = torc_reply_result(reply, i);
         if (batch->is_part && result != NULL && result->status == TORC_INVALID)
-            fail(writer, "a collection has changed between two of its parts");
+            ADMIN_FAIL_FIRST(writer->failure.text,
+                             "a collection has changed between two of its parts");
         else if (batch->is_part && result != NULL)
             writer->version = result->version;
         if (result == NULL || result->status != TORC_OK)
-            fail(writer, status == TORC_LOADING
-                             ? "another command has opened the cluster to clients"
-                         : result == NULL ? torc_reply_text(reply)
-                                          : torc_status_text(result->status));
+            ADMIN_FAIL_FIRST(writer->failure.text, "%s",
+                             status == TORC_LOADING
+                                 ? "another command has opened the cluster to clients"
+                             : result == NULL && torc_reply_text(reply)[0] != '\0'
+                                 ? torc_reply_text(reply)
+                                 : torc_status_text(result == NULL ? status : result->status));
     }
     writer->patience.since_ms = admin_now_ms();
     writer->count--;
@@ -110,16 +104,18 @@ static void batch_send(struct admin_writer *writer, struct batch *batch)
     enum torc_status status = torc_submit(writer->torc, batch->request, &options, on_reply, batch);
     batch->is_sent = status == TORC_OK;
     if (status != TORC_OK && status != TORC_BUSY)
-        fail(writer, torc_status_text(status));
+        ADMIN_FAIL_FIRST(writer->failure.text, "%s", torc_status_text(status));
 }
 
 /* Sends all batches that are due, and waits until at most `count_max` are left. */
 static bool flush(struct admin_writer *writer, size_t count_max)
 {
+    if (writer->failure.text[0] != '\0')
+        return false; /* An earlier call has printed it. */
     uint64_t now_ms = admin_now_ms();
     writer->open = NULL;
     writer->patience.since_ms = now_ms;
-    while (!writer->has_failed) {
+    while (writer->failure.text[0] == '\0') {
         for (struct batch *batch = writer->batches; batch < writer->batches + BATCHES_MAX;
              batch++) {
             if (batch->request != NULL && !batch->is_sent && batch->send_at_ms <= now_ms)
@@ -131,9 +127,11 @@ static bool flush(struct admin_writer *writer, size_t count_max)
         torc_dispatch(writer->torc, 0);
         now_ms = admin_now_ms();
         if (!admin_patience_lasts(&writer->patience, now_ms))
-            fail(writer, "it has acknowledged nothing for a minute");
+            ADMIN_FAIL_FIRST(writer->failure.text, "it has acknowledged nothing for a minute");
     }
-    return !writer->has_failed;
+    return writer->failure.text[0] == '\0' ||
+           admin_fail_false("the cluster takes no more keys: %s; %s may say more",
+                            writer->failure.text, ADMIN_COMMAND("status"));
 }
 
 /* torc_submit reports an error of this function. */

@@ -124,14 +124,15 @@ static bool correct(struct s3 *s3, const struct call *call)
 /* Only a put or a delete can have an unknown outcome. */
 static enum admin_objects_status give_up(struct s3 *s3, const struct call *call, uint32_t tries)
 {
-    char reason[ADMIN_S3_REASON_SIZE], count[32] = "";
+    char count[32] = "";
     bool is_unknown = call->is_in_doubt && call->request.method != ADMIN_S3_GET;
-    admin_s3_explain(&call->result, &call->error, &s3->profile.credentials, reason);
+    admin_s3_explain(&call->result, &call->error, &s3->profile.credentials, admin_why);
     if (tries > 1)
         ADMIN_STORE(count, " after %u tries", tries);
-    return admin_objects_fail(
-        &s3->head, is_unknown ? ADMIN_OBJECTS_UNKNOWN : ADMIN_OBJECTS_FAILED, call->name,
-        "%s %s%s: %s", is_unknown ? "may or may not be" : "cannot be", call->verb, count, reason);
+    return admin_objects_fail(&s3->head, is_unknown ? ADMIN_OBJECTS_UNKNOWN : ADMIN_OBJECTS_FAILED,
+                              call->name, "%s %s%s: %s",
+                              is_unknown ? "may or may not be" : "cannot be", call->verb, count,
+                              admin_why);
 }
 
 static enum admin_objects_status perform(struct s3 *s3, struct call *call)

@@ -20,13 +20,7 @@ enum {
     STALL_MS = 10000,
 };
 
-__attribute__((format(printf, 3, 4))) static bool
-fail(struct admin_s3_result *result, enum admin_s3_ending ending, const char *format, ...)
-{
-    *result = (struct admin_s3_result){.ending = ending};
-    ADMIN_FORMAT(result->reason, format);
-    return false;
-}
+/* The functions here return ADMIN_S3_ANSWERED if they have worked. Otherwise admin_why has the reason. */
 
 static void wipe(struct base_builder *bytes)
 {
@@ -106,8 +100,8 @@ static void guard_end(const struct guard *guard)
 }
 
 /* Waits for the exit and not for the end of the output, which a child of the command may keep open. */
-static bool command_await(const struct admin_objects *owner, pid_t group, pid_t pid, int fd,
-                          struct base_builder *output, struct admin_s3_result *result)
+static enum admin_s3_ending command_await(const struct admin_objects *owner, pid_t group, pid_t pid,
+                                          int fd, struct base_builder *output)
 {
     struct admin_wait wait = admin_wait_for(PROCESS_MS, POLL_MS);
     wait.is_cancelled = owner->is_cancelled;
@@ -124,83 +118,95 @@ static bool command_await(const struct admin_objects *owner, pid_t group, pid_t 
         waitpid(pid, NULL, 0);
     }
     if (!fits)
-        return fail(result, ADMIN_S3_HOPELESS, "credential_process prints more than 64 KiB");
+        return ADMIN_FAIL_AS(ADMIN_S3_HOPELESS, admin_why,
+                             "credential_process prints more than 64 KiB");
     if (!has_exited && owner->is_cancelled != NULL && owner->is_cancelled(owner->cancel_context))
-        return fail(result, ADMIN_S3_CANCELLED, "cancelled");
+        return ADMIN_FAIL_AS(ADMIN_S3_CANCELLED, admin_why, "cancelled");
     if (!has_exited)
-        return fail(result, ADMIN_S3_BROKEN, "credential_process has not exited within a minute");
-    return status == 0 || fail(result, ADMIN_S3_BROKEN, "credential_process has %s %d",
-                               WIFEXITED(status) ? "exited with status" : "died of signal",
-                               WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why,
+                             "credential_process has not exited within a minute");
+    if (status == 0)
+        return ADMIN_S3_ANSWERED;
+    return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why, "credential_process has %s %d",
+                         WIFEXITED(status) ? "exited with status" : "died of signal",
+                         WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
 }
 
-static bool command_run(const struct admin_objects *owner, const char *command, pid_t group,
-                        struct admin_s3_grant *grant, struct admin_s3_result *result)
+static enum admin_s3_ending command_run(const struct admin_objects *owner, const char *command,
+                                        pid_t group, struct admin_s3_grant *grant)
 {
     int fds[2];
     pid_t pid;
     if (pipe2(fds, O_CLOEXEC) != 0)
-        return fail(result, ADMIN_S3_BROKEN, "credential_process gets no pipe: %s",
-                    strerror(errno));
+        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why, "credential_process gets no pipe: %s",
+                             strerror(errno));
     struct base_builder output = base_builder_empty(base_allocator_system());
     int error = fcntl(fds[0], F_SETFL, O_NONBLOCK) != 0
                     ? errno
                     : shell_start(command, group, fds[1], STDOUT_FILENO, &pid);
     close(fds[1]);
-    bool good = error == 0 ? command_await(owner, group, pid, fds[0], &output, result)
-                           : fail(result, ADMIN_S3_BROKEN, "credential_process does not start: %s",
-                                  strerror(error));
+    enum admin_s3_ending ending = ADMIN_S3_BROKEN;
+    if (error == 0)
+        ending = command_await(owner, group, pid, fds[0], &output);
+    else
+        ADMIN_STORE(admin_why, "credential_process does not start: %s", strerror(error));
     close(fds[0]);
-    const char *flaw = good ? admin_s3_grant_read_json(base_builder_bytes(&output), grant) : NULL;
+    const char *flaw = ending == ADMIN_S3_ANSWERED
+                           ? admin_s3_grant_read_json(base_builder_bytes(&output), grant)
+                           : NULL;
     wipe(&output);
-    return flaw == NULL
-               ? good
-               : fail(result, ADMIN_S3_HOPELESS, "the output of credential_process %s", flaw);
+    if (flaw != NULL)
+        return ADMIN_FAIL_AS(ADMIN_S3_HOPELESS, admin_why, "the output of credential_process %s",
+                             flaw);
+    return ending;
 }
 
-static bool command_ask(const struct admin_objects *owner, const char *command,
-                        struct admin_s3_grant *grant, struct admin_s3_result *result)
+static enum admin_s3_ending command_ask(const struct admin_objects *owner, const char *command,
+                                        struct admin_s3_grant *grant)
 {
     struct guard guard = {0};
     int error = guard_start(&guard);
     if (error != 0)
-        return fail(result, ADMIN_S3_BROKEN, "credential_process does not start: %s",
-                    strerror(error));
-    bool good = command_run(owner, command, guard.pid, grant, result);
+        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why, "credential_process does not start: %s",
+                             strerror(error));
+    const enum admin_s3_ending ending = command_run(owner, command, guard.pid, grant);
     guard_end(&guard);
-    return good;
+    return ending;
 }
 
 /* ---- A web identity ---- */
 
 /* The kubelet replaces the file before its token expires, so each try reads it. */
-static bool token_read(const char *path, struct base_builder *token, struct admin_s3_result *result)
+static enum admin_s3_ending token_read(const char *path, struct base_builder *token)
 {
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
-        return fail(result, ADMIN_S3_BROKEN, "AWS_WEB_IDENTITY_TOKEN_FILE cannot be read: %s",
-                    strerror(errno));
+        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why,
+                             "AWS_WEB_IDENTITY_TOKEN_FILE cannot be read: %s", strerror(errno));
     bool fits = text_read(fd, token);
     close(fd);
     while (token->size > 0 && token->data[token->size - 1] <= ' ')
         token->size--;
-    return (fits && token->size > 0) ||
-           fail(result, ADMIN_S3_BROKEN,
-                "AWS_WEB_IDENTITY_TOKEN_FILE has no token, or more than 64 KiB");
+    if (fits && token->size > 0)
+        return ADMIN_S3_ANSWERED;
+    return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why,
+                         "AWS_WEB_IDENTITY_TOKEN_FILE has no token, or more than 64 KiB");
 }
 
 /* STS's message may quote the token, so only the code is shown, and only if it is a word. */
-static bool answer_judge(struct base_bytes answer, struct admin_s3_grant *grant,
-                         struct admin_s3_result *result)
+static enum admin_s3_ending answer_judge(struct admin_s3_result sent, struct base_bytes answer,
+                                         struct admin_s3_grant *grant)
 {
     static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-    const struct admin_s3_result sent = *result;
     struct admin_s3_error error;
     if (sent.ending != ADMIN_S3_ANSWERED)
-        return fail(result, sent.ending, "STS gives no credentials: %.220s", sent.reason);
+        return ADMIN_FAIL_AS(sent.ending, admin_why, "STS gives no credentials: %.220s",
+                             sent.reason);
     if (sent.status == 200) {
         const char *flaw = admin_s3_grant_read_xml(answer, grant);
-        return flaw == NULL || fail(result, ADMIN_S3_BROKEN, "the answer of STS %s", flaw);
+        return flaw == NULL
+                   ? ADMIN_S3_ANSWERED
+                   : ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why, "the answer of STS %s", flaw);
     }
     admin_s3_error_read(answer, &error);
     /* STS may fail to reach the token's provider, and then calls the token invalid. */
@@ -208,20 +214,22 @@ static bool answer_judge(struct base_bytes answer, struct admin_s3_grant *grant,
                   strcmp(error.code, "IDPCommunicationError") == 0 ||
                   strcmp(error.code, "InvalidIdentityToken") == 0 ||
                   strcmp(error.code, "Throttling") == 0;
-    return fail(result, passes ? ADMIN_S3_BROKEN : ADMIN_S3_HOPELESS,
-                "STS refuses the web identity token: HTTP %ld %s. Check AWS_ROLE_ARN, and that "
-                "the role trusts the token's issuer",
-                sent.status, error.code[strspn(error.code, letters)] == '\0' ? error.code : "");
+    return ADMIN_FAIL_AS(
+        passes ? ADMIN_S3_BROKEN : ADMIN_S3_HOPELESS, admin_why,
+        "STS refuses the web identity token: HTTP %ld %s. Check AWS_ROLE_ARN, and that "
+        "the role trusts the token's issuer",
+        sent.status, error.code[strspn(error.code, letters)] == '\0' ? error.code : "");
 }
 
-static bool identity_ask(const struct admin_objects *owner, const struct admin_s3_profile *profile,
-                         struct admin_s3_grant *grant, struct admin_s3_result *result)
+static enum admin_s3_ending identity_ask(const struct admin_objects *owner,
+                                         const struct admin_s3_profile *profile,
+                                         struct admin_s3_grant *grant)
 {
     const struct admin_s3_issuer *issuer = &profile->issuer;
     struct base_builder token = base_builder_empty(base_allocator_system()), form = token,
                         answer = token;
-    bool good = token_read(issuer->token_file, &token, result);
-    if (good) {
+    enum admin_s3_ending ending = token_read(issuer->token_file, &token);
+    if (ending == ADMIN_S3_ANSWERED) {
         base_builder_text(&form, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
         admin_s3_escape(&form, base_bytes_text(issuer->role));
         base_builder_text(&form, "&RoleSessionName=");
@@ -235,20 +243,25 @@ static bool identity_ask(const struct admin_objects *owner, const struct admin_s
                                                  .answer_size_max = TEXT_SIZE_MAX,
                                                  .stall_ms = STALL_MS};
         struct admin_s3_http *http = admin_s3_http_new();
-        admin_s3_http_send(http, owner, profile, &request, result);
+        struct admin_s3_result sent;
+        admin_s3_http_send(http, owner, profile, &request, &sent);
         admin_s3_http_free(http);
-        good = answer_judge(base_builder_bytes(&answer), grant, result);
+        ending = answer_judge(sent, base_builder_bytes(&answer), grant);
     }
     wipe(&token);
     wipe(&form);
     wipe(&answer);
-    return good;
+    return ending;
 }
 
 bool admin_s3_issuer_ask(const struct admin_objects *owner, const struct admin_s3_profile *profile,
                          struct admin_s3_grant *grant, struct admin_s3_result *result)
 {
-    return profile->issuer.command[0] != '\0'
-               ? command_ask(owner, profile->issuer.command, grant, result)
-               : identity_ask(owner, profile, grant, result);
+    const enum admin_s3_ending ending = profile->issuer.command[0] != '\0'
+                                            ? command_ask(owner, profile->issuer.command, grant)
+                                            : identity_ask(owner, profile, grant);
+    if (ending == ADMIN_S3_ANSWERED)
+        return true;
+    *result = (struct admin_s3_result){.ending = ending};
+    return ADMIN_FAIL_INTO(result->reason, "%s", admin_why);
 }

@@ -226,10 +226,9 @@ bool admin_invite_size_read(const char *word, bool *ret_is_auto)
 bool admin_invite_key(const struct admin_invite *invite, enum admin_invite_file file,
                       struct net_key *ret_key)
 {
-    char flaw[NET_KEY_ERROR_SIZE];
     struct net_key_pair pair;
     struct base_bytes content = admin_invite_content(invite, file);
-    if (content.size == 0 || !net_key_pair_parse(content, flaw, &pair))
+    if (content.size == 0 || !net_key_pair_parse(content, admin_why, &pair))
         return false;
     *ret_key = pair.public_half;
     explicit_bzero(&pair, sizeof(pair));

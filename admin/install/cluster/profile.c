@@ -424,7 +424,7 @@ static int publish(struct profile *profile, bool agreed)
 static int fill(struct profile *profile, uint64_t days)
 {
     static struct admin_cluster_files files;
-    char password[ADMIN_CLUSTER_PASSWORD_SIZE], error[NET_KEY_ERROR_SIZE];
+    char password[ADMIN_CLUSTER_PASSWORD_SIZE];
     base_entropy_fill(profile->cluster.cluster, NET_CLUSTER_ID_SIZE);
     const struct admin_text subject =
         admin_text("torc %s", admin_id_text(profile->cluster.cluster, NET_CLUSTER_ID_SIZE).text);
@@ -435,8 +435,8 @@ static int fill(struct profile *profile, uint64_t days)
     profile->has_new_names = true;
     if (code == 0 && profile->source.shared[ADMIN_SHARED_PASSWORD].size == 0 &&
         net_small_file_make(path_of(profile, "password").text, base_bytes_text(password),
-                            ADMIN_BATCH_SECRET, error) != TORC_OK)
-        code = admin_fail("%s", error);
+                            ADMIN_BATCH_SECRET, admin_why) != TORC_OK)
+        code = admin_fail("%s", admin_why);
     if (code == 0 && profile->source.dir != NULL)
         code = follow_source(profile, days, false /* keeps_old */);
     else if (code == 0)

@@ -73,13 +73,13 @@ int admin_setup_wishes_read(const char *path, struct admin_setup_wishes *ret_wis
     static char text[sizeof(file.bytes) + 1];
     static const struct admin_usage usage = {"one option in each line", "", "", 0, 0};
     struct admin_option options[ADMIN_SETUP_OPTIONS];
-    char error[NET_KEY_ERROR_SIZE], *words[1 + ADMIN_SETUP_OPTIONS + ADMIN_TEXTS_MAX] = {text};
+    char *words[1 + ADMIN_SETUP_OPTIONS + ADMIN_TEXTS_MAX] = {text};
     char *rest = NULL;
     size_t count = 1, none;
     admin_setup_wishes_init(ret_wishes, options);
-    enum torc_status status = net_small_file_read_text(path, error, &file);
+    enum torc_status status = net_small_file_read_text(path, admin_why, &file);
     if (status != TORC_OK)
-        return status == TORC_NOT_FOUND ? 0 : admin_fail("%s", error);
+        return status == TORC_NOT_FOUND ? 0 : admin_fail("%s", admin_why);
     ADMIN_STORE(text, "%.*s", (int)file.size, (const char *)file.bytes);
     while (count < sizeof(words) / sizeof(words[0]) &&
            (words[count] = strtok_r(count == 1 ? text : NULL, "\r\n", &rest)) != NULL)

@@ -247,7 +247,8 @@ uint64_t admin_feeder_tick(struct admin_feeder *feeder, bool flushes, uint64_t n
 
 /* ---- Answers ---- */
 
-static void fail(struct admin_feeder *feeder, const struct shard *shard,
+/* The feeder sends nothing more. The first cause counts, and the loader words it. */
+static void stop(struct admin_feeder *feeder, const struct shard *shard,
                  enum admin_feeder_status status, const char *text)
 {
     if (feeder->failure.status == ADMIN_FEEDER_OK)
@@ -275,18 +276,18 @@ static void result_take(struct admin_feeder *feeder, struct shard *shard,
                         const struct wire_result *result, uint64_t now_ms)
 {
     if (result->kind != WIRE_RESULT_BYTES || result->number > shard->items_size) {
-        fail(feeder, shard, ADMIN_FEEDER_REFUSED, outcome_text(UINT64_MAX));
+        stop(feeder, shard, ADMIN_FEEDER_REFUSED, outcome_text(UINT64_MAX));
     } else if (result->version == SHARD_LOAD_REPLACED) {
-        fail(feeder, shard, ADMIN_FEEDER_REPLACED, replaced_text);
+        stop(feeder, shard, ADMIN_FEEDER_REPLACED, replaced_text);
     } else if (result->version == SHARD_LOAD_COUNT_DIFFERS) {
-        fail(feeder, shard, ADMIN_FEEDER_COUNT_DIFFERS,
+        stop(feeder, shard, ADMIN_FEEDER_COUNT_DIFFERS,
              "has another number of rows than the point; it gets its images again");
     } else if (result->version == SHARD_LOAD_EARLY) {
         shard->obstacle = "has not applied the settings, or still counts its rows after an upgrade";
         request_make(feeder, shard, now_ms);
         shard->due_ms = now_ms + RETRY_MS;
     } else if (result->version != SHARD_LOAD_GOES_ON) {
-        fail(feeder, shard, ADMIN_FEEDER_REFUSED, outcome_text(result->version));
+        stop(feeder, shard, ADMIN_FEEDER_REFUSED, outcome_text(result->version));
     } else {
         if (shard->is_asked) {
             shard->position.size = 0;
@@ -312,12 +313,12 @@ static void refusal_take(struct admin_feeder *feeder, const struct shard *shard,
     else if (status == TORC_DENIED)
         text = "refuses this key; a standby needs one with the role admin";
     if (status == TORC_TOO_LARGE)
-        fail(feeder, shard, ADMIN_FEEDER_TOO_LARGE,
+        stop(feeder, shard, ADMIN_FEEDER_TOO_LARGE,
              "refuses a row that is larger than request_size_max");
     else if (status == TORC_LOADING)
-        fail(feeder, shard, ADMIN_FEEDER_REPLACED, replaced_text);
+        stop(feeder, shard, ADMIN_FEEDER_REPLACED, replaced_text);
     else
-        fail(feeder, shard, ADMIN_FEEDER_REFUSED, text);
+        stop(feeder, shard, ADMIN_FEEDER_REFUSED, text);
 }
 
 static void redirect(const struct admin_feeder *feeder, struct shard *shard, uint32_t leader,

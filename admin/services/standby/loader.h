@@ -98,7 +98,7 @@ void admin_loader_receive(struct admin_loader *loader, const struct wire_envelop
 /* Both stay at their addresses. The text says why the last call has not returned OK or IDLE. */
 const struct admin_standby *admin_loader_standby(const struct admin_loader *loader);
 const char *admin_loader_failure(const struct admin_loader *loader);
-struct wire_reason admin_loader_reason(const struct admin_loader *loader); /* Of that failure. */
+struct wire_reason admin_loader_reason(const struct admin_loader *loader); /* Returns its code. */
 
 /* Reads the positions, and disturbs no other loader. A shard answers only when it has no locked keys. */
 enum admin_loader_status admin_loader_look(struct admin_loader *loader) TORC_MUST_CHECK;

@@ -36,7 +36,7 @@ struct admin_loader {
 
     enum admin_loader_status status; /* That of the call under way. */
     char failure[ADMIN_LOADER_TEXT_SIZE];
-    struct wire_reason reason; /* Of the failure. */
+    struct wire_reason reason; /* The code of `failure`. */
     struct base_builder bytes;
     struct admin_saved_settings settings;
 };

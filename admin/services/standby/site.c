@@ -388,7 +388,7 @@ int admin_site_equip(struct admin_site *site, const char *archive,
                      struct admin_history_head *ret_newest)
 {
     const struct admin_position *position = &site->standby->position;
-    char name[ADMIN_POSITION_TEXT_SIZE], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    char name[ADMIN_POSITION_TEXT_SIZE];
     *ret_newest = (struct admin_history_head){0};
     if (archive != NULL && admin_site_name_archive(archive, name) != 0)
         return 2;
@@ -398,7 +398,7 @@ int admin_site_equip(struct admin_site *site, const char *archive,
     site->input.keeps_users = position->keeps_users;
     if (position->spool[0] != '\0')
         site->input.earlier_spool =
-            admin_objects_directory(position->spool, false /* may_create */, failure);
+            admin_objects_directory(position->spool, false /* may_create */, admin_why);
     return admin_is_dry_run ? admin_site_check_spool(NULL) : admin_site_open_spool(site, NULL);
 }
 

@@ -58,15 +58,13 @@ Test(command, advice_of_nodes_gets_the_options)
         "locked; `torc-admin txn show 00000000000000ab --key-file k` says what it waits for");
 }
 
-/* Without options, the tool says what the node says, and a static text leads back to its code. */
+/* Without options, the tool says what the node says. */
 Test(command, each_code_has_one_wording)
 {
     for (enum wire_trouble code = 0; code < WIRE_TROUBLE_COUNT; code++) {
         char said[256] = "";
         (void)wire_trouble_append(said, sizeof(said), code, 0);
         cr_assert_str_eq(admin_trouble(code).text, said);
-        cr_assert_eq(wire_trouble_at(wire_trouble_text(code)), code);
-        cr_assert_eq(wire_trouble_at(said), WIRE_TROUBLE_NONE);
     }
 }
 

@@ -160,3 +160,8 @@ torc_unit_test(
         "//tests/lib:counting",
     ],
 )
+
+torc_unit_test(
+    name = "troubles_test",
+    deps = ["//lib/wire:troubles"],
+)

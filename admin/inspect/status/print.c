@@ -372,9 +372,9 @@ static json_t *problem_details_json(const struct admin_causes *causes)
                           admin_json_number(problem->node != ADMIN_NO_NODE, problem->node), "group",
                           admin_json_number(problem->group != ADMIN_NO_GROUP, problem->group),
                           "health", admin_health_name(problem->state), "text", problem->text,
-                          "advice", row->advice, "manual", row->manual, "cause",
-                          admin_code_row(admin_causes_of(causes, problem))->code, "machine",
-                          admin_json_label(admin_causes_machine(causes, problem)));
+                          "advice", admin_code_advice(problem->code).text, "manual", row->manual,
+                          "cause", admin_code_row(admin_causes_of(causes, problem))->code,
+                          "machine", admin_json_label(admin_causes_machine(causes, problem)));
     }
     return list;
 }

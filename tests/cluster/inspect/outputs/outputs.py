@@ -1,9 +1,10 @@
 #!/usr/bin/python3 -B
 """Runs the commands of torc-admin on a healthy and on a troubled cluster, for people and with --json.
 
-Alone, it checks that no command crashes, and that --json prints one value. To see what a change does to the outputs,
-set TORC_ADMIN_BEFORE to the torc-admin of another build. Both programs then run each line on the same cluster, and
-each difference is printed and fails the test. TORC_OUTPUTS names a directory that gets all outputs.
+Alone, it checks that no command crashes, that --json prints one value, and that advice can be pasted. To see what a
+change does to the outputs, set TORC_ADMIN_BEFORE to the torc-admin of another build. Both programs then run each line
+on the same cluster, and each difference is printed and fails the test. TORC_OUTPUTS names a directory that gets all
+outputs.
 """
 
 import difflib
@@ -72,7 +73,9 @@ def record(state, lines, cwd):
     """Returns the number of lines for which the programs differ."""
     with ThreadPoolExecutor(16 if state == "troubled" else 1) as pool:  # Each command waits for the dead node.
         results = list(zip(map(" ".join, lines), pool.map(lambda words: compare(words, cwd), lines)))
-    for line, (_, changes) in results:
+    for line, (now, changes) in results:
+        if "--nodes" in line:  # Whoever has worded the advice, it must reach this cluster when it is pasted.
+            assert all("--nodes" in command for command in re.findall(r"`torc-admin [^`]*`", now)), (line, now)
         if changes:
             print(f"==== {state}: {line}", *changes, sep="\n", flush=True)
     if "TORC_OUTPUTS" in os.environ:
@@ -115,9 +118,12 @@ def troubled(cluster):
     """A node and the router are dead, and paused moves wait."""
     lines = prepare(cluster)
     for line in "rebalance --pause", "rebalance --weight 1=2 --detach":
-        cluster.admin(*line.split(), "--yes", nodes=[cluster.at(1)], expect=0)
+        # An older program may not read the map once a newer one has changed it.
+        said = run(BEFORE or processes.ADMIN, [*line.split(), "--yes", "--nodes", cluster.at(1)], cluster.dir)
+        assert said.startswith("exit status 0"), said
     cluster.stop(3, "router")
     wait_until(lambda: all(group["leader"] for group in cluster.status([cluster.at(1)])["groups"]), "all shards serve")
+    wait_until(lambda: "no_router" in str(cluster.status([cluster.at(1)])), "the nodes miss the router")
     assert record("troubled", lines, cluster.dir) == 0
 
 

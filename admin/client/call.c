@@ -238,7 +238,7 @@ enum torc_status admin_caller_ask_report(struct admin_caller *caller, const char
     enum torc_status status = admin_caller_ask(caller, &question, answer);
     if (status != TORC_OK)
         return status;
-    *ret_report = admin_report_decode(base_allocator_system(), answer->body);
+    *ret_report = admin_report_decode(base_allocator_system(), answer->body, admin_worded);
     return *ret_report != NULL ? TORC_OK : TORC_MALFORMED;
 }
 

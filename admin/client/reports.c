@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/command.h"
 #include "lib/base/version.h"
 #include "paxos/consensus.h"
 #include "ring/cluster/balancing_codec.h"
@@ -23,6 +22,7 @@ struct block {
 struct admin_report_memory {
     const struct base_allocator *allocator;
     struct block *blocks;
+    admin_wording *word;
 };
 
 static void *take(void *context, size_t size)
@@ -75,13 +75,13 @@ static void *keep(struct admin_report_memory *memory, const void *value, size_t 
     return memcpy(take(memory, size), value, size);
 }
 
-/* Returns the sentence with the commands of this run. */
+/* Returns the sentence as the caller words it. */
 static const char *worded(struct admin_report_memory *memory, const char *sentence,
                           struct wire_reason reason)
 {
-    if (sentence[0] == '\0' || !wire_trouble_has_command(reason.code))
+    if (memory->word == NULL || sentence[0] == '\0' || !wire_trouble_has_command(reason.code))
         return sentence;
-    const struct admin_text text = admin_worded(sentence, reason);
+    const struct admin_text text = memory->word(sentence, reason);
     return keep(memory, text.text, strlen(text.text) + 1);
 }
 #define WORDED(field) .field = worded(memory, from->field, WIRE_REASON_OF(from))
@@ -310,9 +310,10 @@ static const char *version_of(struct admin_report_memory *memory,
 }
 
 struct admin_node_report *admin_report_decode(const struct base_allocator *allocator,
-                                              struct base_bytes bytes)
+                                              struct base_bytes bytes, admin_wording *word)
 {
-    struct admin_report_memory *memory = &(struct admin_report_memory){.allocator = allocator};
+    struct admin_report_memory *memory =
+        &(struct admin_report_memory){.allocator = allocator, .word = word};
     const Torc__Wire__StatusReply *from =
         unpack(memory, &torc__wire__status_reply__descriptor, bytes.data, bytes.size);
     if (from == NULL) {

@@ -8,6 +8,7 @@
 #ifndef TORC_ADMIN_CLIENT_REPORTS_H
 #define TORC_ADMIN_CLIENT_REPORTS_H
 
+#include "admin/cli/text.h"
 #include "lib/base/generation.h"
 #include "lib/monitor/clients.h"
 #include "lib/monitor/pacing.h"
@@ -251,9 +252,11 @@ struct admin_node_report { /* StatusReply */
     struct admin_report_memory *memory;
 };
 
-/* Returns NULL if the bytes are no StatusReply. */
+/* As admin_worded, which a core may not call: it reads the options of the process. */
+typedef struct admin_text admin_wording(const char *sentence, struct wire_reason reason);
+/* Returns NULL if the bytes are no StatusReply. If `word` is NULL, the node's sentences stay as they are. */
 struct admin_node_report *admin_report_decode(const struct base_allocator *allocator,
-                                              struct base_bytes bytes);
+                                              struct base_bytes bytes, admin_wording *word);
 void admin_report_free(const struct admin_node_report *report); /* NULL is a no-op. */
 
 /* ---- Who is up, and who leads. A NULL report stands for a node that does not answer. ---- */

@@ -298,7 +298,7 @@ static void status_take(struct admin_instant *instant, struct peer *peer,
         return;
     peer->is_asked = false;
     const struct admin_node_report *report =
-        admin_report_decode(instant->config.allocator, encoded);
+        admin_report_decode(instant->config.allocator, encoded, NULL);
     if (admin_report_is_up(report) && report->node == peer->node) {
         admin_cut_survey_add(&instant->survey, report);
         if (report->map_version > instant->newest_version) {

@@ -15,7 +15,6 @@ static const struct admin_code_row rows[] = {
 #define PROBLEM(name, code, severity, subject, title, meaning, advice, page, link, ...)            \
     {#code,                                                                                        \
      (title),                                                                                      \
-     (advice),                                                                                     \
      "docs/reference/problems.md#" #code,                                                          \
      ADMIN_SEVERITY_##severity,                                                                    \
      ADMIN_OF_##subject,                                                                           \

@@ -44,7 +44,7 @@ enum admin_condition {
 enum { ADMIN_CODE_CAUSES_MAX = 3 };
 
 struct admin_code_row {
-    const char *code, *title, *advice;
+    const char *code, *title;
     const char *manual; /* The code's section in the manual, from the root of the tree. */
     enum admin_severity severity;
     enum admin_subject subject;

@@ -35,7 +35,7 @@ static inline struct admin_node_report *decoded(const Torc__Wire__StatusReply *r
     uint8_t *bytes = malloc(torc__wire__status_reply__get_packed_size(reply) + 1);
     const size_t size = torc__wire__status_reply__pack(reply, bytes);
     struct admin_node_report *report =
-        admin_report_decode(base_allocator_system(), base_bytes_of(bytes, size));
+        admin_report_decode(base_allocator_system(), base_bytes_of(bytes, size), NULL);
     free(bytes);
     return report;
 }

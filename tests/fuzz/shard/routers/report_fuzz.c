@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/command.h"
 #include "admin/client/routers.h"
 #include "admin/inspect/status/routers.h"
 #include "lib/base/assert.h"
@@ -53,8 +54,8 @@ static size_t tool_shows(const uint8_t *data, size_t size)
     reply.routers = &table;
     uint8_t *bytes = malloc(torc__wire__status_reply__get_packed_size(&reply));
     const size_t packed_size = torc__wire__status_reply__pack(&reply, bytes);
-    status.nodes[0].report =
-        admin_report_decode(base_allocator_system(), base_bytes_of(bytes, packed_size));
+    status.nodes[0].report = admin_report_decode(base_allocator_system(),
+                                                 base_bytes_of(bytes, packed_size), admin_worded);
     free(bytes);
     status.nodes[0].address = "tcp://node:7401";
     status.count = 1;

@@ -24,7 +24,8 @@ TestSuite(reports, .fini = tear_down);
 
 Test(reports, other_bytes_are_no_report)
 {
-    cr_assert_null(admin_report_decode(base_allocator_system(), base_bytes_text("\x08\x01\xff")));
+    cr_assert_null(
+        admin_report_decode(base_allocator_system(), base_bytes_text("\x08\x01\xff"), NULL));
 }
 
 /* Early releases send neither a version nor levels. */

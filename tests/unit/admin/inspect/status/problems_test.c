@@ -22,7 +22,8 @@ Test(problems, released_codes_stay)
         const struct admin_code_row *row = admin_code_row(code);
         snprintf(all + strlen(all), sizeof(all) - strlen(all), "%s ", row->code);
         cr_assert_str_eq(row->manual + strlen("docs/reference/problems.md#"), row->code);
-        cr_assert_null(strstr(row->advice, "]("), "advice is plain text: %s", row->advice);
+        cr_assert_null(strstr(admin_code_advice(code).text, "]("), "advice is plain text: %s",
+                       row->code);
     }
     cr_assert_str_eq(
         all,

@@ -2,8 +2,8 @@
  * router -- the whole router as a deterministic machine. Bytes of Redis clients and messages of
  * nodes go in; messages to nodes and bytes for clients come out. The same configuration and the
  * same calls give the same actions, to the byte. The router has no socket, clock or entropy: each
- * turn tells it the time, and the configuration has its random ids. It only displays the wall clock
- * (TIME, SLOWLOG).
+ * turn tells it the time, and the configuration has its random ids. No key depends on its wall clock,
+ * which only dates entries of logs, and orders the CONFIG SETs and pauses of different routers.
  *
  * The driver's loop, once per turn:
  *

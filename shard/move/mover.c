@@ -365,21 +365,25 @@ static void pass_over_postponed(struct move_mover *mover)
     }
 }
 
-/* A chunk that waits is not acknowledged, so the window of its source stops the copy. */
+/* A chunk that waits is not acknowledged, so the window of its source stops the copy. If the log has no room for a message,
+ * all later ones wait too. They would otherwise be out of order, and the source would repeat them only after a timeout. */
 static void take_received(struct move_mover *mover, const struct move_turn *turn)
 {
+    bool has_room = true;
     mover->holds_chunks = false;
     mover->received_last = NULL;
     for (struct mover_received **link = &mover->received; *link != NULL;) {
         struct mover_received *received = *link;
         const struct move_message *message = &received->message;
-        if (received->may_wait && turn->takes_chunk != NULL &&
-            (mover->holds_chunks || !turn->takes_chunk(turn->context, message->entry.size))) {
+        bool is_paced =
+            received->may_wait && turn->takes_chunk != NULL &&
+            (mover->holds_chunks || !turn->takes_chunk(turn->context, message->entry.size));
+        has_room = has_room && (is_paced || mover_sink_take(mover, message, turn));
+        if (is_paced || !has_room) {
             mover->holds_chunks = true;
             mover->received_last = received;
             link = &received->next;
         } else {
-            mover_sink_take(mover, message, turn);
             received_drop(mover, link);
         }
     }

@@ -291,7 +291,8 @@ bool mover_stalls_grant_snapshot(struct move_mover *mover);
 /* sink.c */
 void mover_sink_look(struct move_mover *mover, uint32_t vnode, const struct move_vnode *log,
                      const struct move_turn *turn);
-void mover_sink_take(struct move_mover *mover, const struct move_message *message,
+/* False: the next entry of the log has no room for it yet. */
+bool mover_sink_take(struct move_mover *mover, const struct move_message *message,
                      const struct move_turn *turn);
 /* An entry that is being applied writes or deletes a row of a watched vnode. */
 void mover_sink_written(struct move_mover *mover, uint32_t vnode);

@@ -211,7 +211,7 @@ static void note_proposed(struct move_mover *mover, struct mover_take *take,
     }
 }
 
-void mover_sink_take(struct move_mover *mover, const struct move_message *message,
+bool mover_sink_take(struct move_mover *mover, const struct move_message *message,
                      const struct move_turn *turn)
 {
     const struct move_vnode *log = log_of(mover, message->vnode);
@@ -224,27 +224,28 @@ void mover_sink_take(struct move_mover *mover, const struct move_message *messag
     if (message->entry.size == 0 || said == MOVE_ANSWER_ACTIVATED || said == MOVE_ANSWER_REFUSED) {
         mover_sink_answer(mover, message->vnode, message->from, &message->copy, MOVE_OBSTACLE_NONE,
                           turn);
-        return;
+        return true;
     }
     struct move_entry entry;
     enum torc_status status = move_entry_read(message->entry, &entry);
     TORC_ASSERT(status == TORC_OK); /* move_mover_receive has checked it. */
     struct mover_take *take = take_update(mover, message);
     if (take == NULL)
-        return;
+        return true;
     if (!is_next(mover, take, &entry, turn)) {
         /* If proposed entries about the vnode are not applied yet, the answer follows after
          * them. */
         take->answer_due |= mover_proposed_of(mover, take->vnode) == 0;
         if (take->obstacle == MOVE_OBSTACLE_LEAVING)
             mover->awaited_until_ms = turn->now_ms + SINK_AWAITED_MS;
-        return;
+        return true;
     }
     if (!mover_propose(mover, turn, take->vnode, message->entry))
-        return; /* The source sends the entry again. */
+        return false;
     note_proposed(mover, take, &entry);
     mover->copied_bytes += message->entry.size;
     mover->history->counters.taken += entry.kind == MOVE_ENTRY_CHUNK && entry.number == 0;
+    return true;
 }
 
 /* ---- The log and the map ---- */

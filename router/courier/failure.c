@@ -184,14 +184,15 @@ bool router_request_needs_outcome(const struct router_courier *courier,
 }
 
 /* No estimate of a log's queue is always right, so the router waits for any write that a live leader may have taken.
- * A round goes on without a late prepare, but its decision and its commit settle the outcome. */
+ * A leader without the time may never pass the last time. A round goes on without a late prepare, but its
+ * decision and its commit settle the outcome. */
 static bool leader_may_yet_answer(const struct router_courier *courier,
                                   const struct router_request *request)
 {
     const struct router_group *group = request->group;
     uint8_t type = router_request_encoded(request).ops.data[0];
     return !courier->sink.has_hard_deadlines && group != NULL &&
-           group->leader != ROUTER_NO_LEADER &&
+           group->leader != ROUTER_NO_LEADER && !group->lacks_time &&
            courier->now_us - group->answered_us <= request->timeout_us / 2 &&
            (router_request_may_ask_outcome(courier, request) || type == WIRE_OP_ROUND_DECIDE ||
             type == WIRE_OP_ROUND_COMMIT);

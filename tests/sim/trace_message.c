@@ -184,8 +184,9 @@ static void print_request(const struct sim *sim, const struct sim_head *head,
 
 static const char *answer_name(enum wire_answer_status status)
 {
-    static const char *const names[] = {"?",          "DONE", "CHECK_FAILED", "TOO_LATE",  "MOVED",
-                                        "NOT_LEADER", "BUSY", "REFUSED",      "NO_ANSWER", "WAKE"};
+    static const char *const names[] = {"?",         "DONE",       "CHECK_FAILED", "TOO_LATE",
+                                        "MOVED",     "NOT_LEADER", "BUSY",         "REFUSED",
+                                        "NO_ANSWER", "TOO_EARLY",  "WAKE"};
     return status < sizeof(names) / sizeof(names[0]) ? names[status] : "?";
 }
 

@@ -379,8 +379,8 @@
 {"OVERLOAD_RATE_IGNORED", "debt", IN_CI, "--overload --seed 5"},
 {"OVERLOAD_FOLLOWER_IGNORED", "debt", IN_LONG, "--overload --seed 9"},
 {"OVERLOAD_DELETES_WAIT", "deleter", IN_CI, "--overload --seed 12"},
-/* Without a window the rate falls slowly, so this search needs a long overload. */
-{"OVERLOAD_NO_WINDOW", "goodput", IN_CI, "--overload --seconds 60 --seed 9"},
+/* Writes wait for their outcomes, so the rate stays. But deletes queue behind all of them. */
+{"OVERLOAD_NO_WINDOW", "deleter", IN_CI, "--overload --seed 9"},
 {"OVERLOAD_WINDOW_STAYS", "rebound", IN_CI, "--overload --seed 3"},
 {"OVERLOAD_READS_WAIT", "reader", IN_CI, "--overload --seed 12"},
 {"OVERLOAD_LATE_SENT", "unknown", IN_CI, "--overload --seed 7"},

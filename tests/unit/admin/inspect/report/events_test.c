@@ -52,7 +52,7 @@ Test(report_events, a_long_log_gives_its_newest_events)
     (void)fprintf(log, "ts=T level=info event=long why=%9000d\n", 0);
     for (int i = 0; i < ADMIN_REPORT_EVENTS_MAX + 2; i++)
         (void)fprintf(log, "ts=T level=info event=map version=%d\n", i);
-    rewind(log);
+    cr_assert_eq(fseek(log, 0, SEEK_SET), 0);
     json_t *json = admin_report_events(log), *events = json_object_get(json, "events");
     cr_assert_eq(json_array_size(events), ADMIN_REPORT_EVENTS_MAX);
     cr_assert_eq(json_integer_value(json_object_get(json_array_get(events, 0), "version")), 2);

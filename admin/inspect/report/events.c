@@ -6,6 +6,9 @@
 #include "lib/base/assert.h"
 #include "lib/base/log_json.h"
 
+/* Version 0.23 writes this for TORC_ASSERT_EVENT, and a log may be older than an upgrade. */
+#define ASSERT_PREFIX_0_23 "assertion failed: "
+
 enum { LINE_SIZE = 8192 }; /* Twice that of torc's longest line. */
 
 static void conceal(json_t *event, const char *field)
@@ -28,12 +31,18 @@ static json_t *parse(const char *line)
     return event != NULL ? event : json_loadb(converted, size, JSON_DECODE_INT_AS_REAL, NULL);
 }
 
+static const char *assertion_find(const char *line)
+{
+    const char *assertion = strstr(line, TORC_ASSERT_EVENT);
+    return assertion != NULL ? assertion : strstr(line, ASSERT_PREFIX_0_23);
+}
+
 json_t *admin_report_event(const char *line)
 {
     json_t *event = parse(line);
     const char *name = admin_json_get_text(event, "event");
     if (name == NULL || json_object_get(event, "level") == NULL) {
-        const char *assertion = event == NULL ? strstr(line, TORC_ASSERT_EVENT) : NULL;
+        const char *assertion = event == NULL ? assertion_find(line) : NULL;
         json_decref(event);
         return assertion == NULL ? NULL : ADMIN_JSON("assertion", assertion);
     }

@@ -25,6 +25,12 @@ Test(report_events, both_formats_may_follow_a_prefix_of_the_journal)
                      "{\"assertion\":\"event=assertion_failed at=a.c:1\"}");
 }
 
+Test(report_events, a_failed_assertion_of_the_last_release_is_kept)
+{
+    cr_assert_str_eq(kept("Jan 02 a torc-shard[7]: assertion failed: size > 0 at a.c:1"),
+                     "{\"assertion\":\"assertion failed: size > 0 at a.c:1\"}");
+}
+
 Test(report_events, typed_text_is_left_out)
 {
     const char *lines[] = {

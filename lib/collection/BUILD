@@ -28,5 +28,6 @@ cc_library(
         "//lib/base",
         "//lib/value",
         "//lib/wire:op",
+        "//lib/wire:replies",
     ],
 )

@@ -198,6 +198,17 @@ cc_library(
     ],
 )
 
+# The errors of Redis commands that stand for a code. Pure.
+cc_library(
+    name = "replies",
+    srcs = ["replies.c"],
+    hdrs = ["replies.h"],
+    copts = TORC_CORE_COPTS,
+    textual_hdrs = ["replies.def"],
+    visibility = [":users"],
+    deps = ["//lib/base"],
+)
+
 # The codes for what keeps a node or a replica from working.
 cc_library(
     name = "troubles",

@@ -26,6 +26,7 @@ cc_library(
         "//lib/monitor",
         "//lib/value",
         "//lib/wire:op",
+        "//lib/wire:replies",
         "//lib/wire:routers",
         "//lib/wire:topics",
         "//lib/wire:troubles",

@@ -4,8 +4,7 @@
  */
 #include "router/command/command_int.h"
 
-#include <string.h>
-
+#include "lib/wire/replies.h"
 #include "router/courier/health.h"
 #include "router/resp/reply.h"
 
@@ -36,12 +35,9 @@ void router_key_error(const struct router_command *command, enum wire_error erro
         base_builder_text(out, "ERR increment or decrement would overflow");
         return;
     case WIRE_ERROR_TOO_LARGE:
-        base_builder_text(out,
-                          command->collection == COLLECTION_NO_COMMAND
-                              ? "ERR value would be larger than the limit value_size_max"
-                              : "ERR the command is too large, and nothing was done: its reply may "
-                                "have request_size_max bytes, an element value_size_max, and it "
-                                "may read 32 MiB and four elements; name fewer elements");
+        base_builder_text(out, command->collection == COLLECTION_NO_COMMAND
+                                   ? WIRE_REPLY(LARGE_RESULT)
+                                   : WIRE_REPLY(LARGE_CALL));
         return;
     case WIRE_ERROR_DAMAGED:
         base_builder_text(out, ROUTER_COLLECTION_DAMAGED);
@@ -50,10 +46,10 @@ void router_key_error(const struct router_command *command, enum wire_error erro
         base_builder_text(out, "WRONGTYPE Operation against a key holding the wrong kind of value");
         return;
     case WIRE_ERROR_LONG_STRING:
-        base_builder_text(out, COLLECTION_LONG_STRING_ERROR);
+        base_builder_text(out, WIRE_REPLY(LONG_STRING));
         return;
     case WIRE_ERROR_STRING_LIMIT:
-        base_builder_text(out, "ERR string exceeds maximum allowed size (string_size_max)");
+        base_builder_text(out, WIRE_REPLY(LARGE_STRING));
         return;
     case WIRE_ERROR_NOT_HLL:
         base_builder_text(out, "WRONGTYPE Key is not a valid HyperLogLog string value.");
@@ -118,28 +114,6 @@ static bool asks_for_upgrade(const struct router_outcome *outcome)
     return outcome->status == TORC_UNSUPPORTED && outcome->reason != NULL;
 }
 
-/* Appends the beginning of the error. Returns whether the command may have changed something. */
-static bool append_outcome(const struct router_map *map, const struct router_call *call,
-                           struct base_builder *text)
-{
-    const struct router_tally *tally = &call->tally;
-    bool writes = may_write(call);
-    bool walks = call->command->walk != NULL;
-    bool unknown = tally->unknown > 0 || (writes && walks && tally->answered > 0);
-    if (unknown)
-        base_builder_text(text, "UNKNOWN outcome unknown: ");
-    else if (tally->refused > 0 && tally->worst.status == TORC_FULL)
-        base_builder_text(text, "MISCONF "); /* As Redis says when its disk is full. */
-    else if (tally->refused > 0 &&
-             (tally->worst.status == TORC_LOADING || asks_for_upgrade(&tally->worst)))
-        base_builder_text(text, is_read_only(map, call) ? "READONLY " : "LOADING ");
-    else if (tally->refused > 0)
-        base_builder_text(text, "ERR refused: ");
-    else if (tally->nothing_done > 0)
-        base_builder_text(text, writes ? "TIMEOUT nothing was done: " : "TIMEOUT no answer: ");
-    return unknown;
-}
-
 BASE_COUNTER(router_stats, errors_timeout, NULL, TOTAL, "replies",
              "Errors that begin with TIMEOUT.");
 BASE_COUNTER(router_stats, errors_unknown, NULL, TOTAL, "replies",
@@ -147,9 +121,31 @@ BASE_COUNTER(router_stats, errors_unknown, NULL, TOTAL, "replies",
 BASE_COUNTER(router_stats, errors_misconf, NULL, TOTAL, "replies",
              "Errors that begin with MISCONF.");
 
-static bool begins_with(const struct base_builder *text, const char *word)
+/* Appends the beginning of the error, and counts it. Returns whether the command may have changed something. */
+static bool append_outcome(struct router *router, const struct router_map *map,
+                           const struct router_call *call, struct base_builder *text)
 {
-    return text->size >= strlen(word) && memcmp(text->data, word, strlen(word)) == 0;
+    const struct router_tally *tally = &call->tally;
+    bool writes = may_write(call);
+    bool walks = call->command->walk != NULL;
+    bool unknown = tally->unknown > 0 || (writes && walks && tally->answered > 0);
+    if (unknown) {
+        base_builder_format(text, "%soutcome unknown: ", WIRE_REPLY(UNKNOWN));
+        router->stats.errors_unknown++;
+    } else if (tally->refused > 0 && tally->worst.status == TORC_FULL) {
+        base_builder_text(text, "MISCONF "); /* As Redis says when its disk is full. */
+        router->stats.errors_misconf++;
+    } else if (tally->refused > 0 &&
+               (tally->worst.status == TORC_LOADING || asks_for_upgrade(&tally->worst))) {
+        base_builder_text(text, is_read_only(map, call) ? "READONLY " : WIRE_REPLY(LOADING));
+    } else if (tally->refused > 0) {
+        base_builder_text(text, WIRE_REFUSAL_TEXT);
+    } else if (tally->nothing_done > 0) {
+        base_builder_format(text, "%s%s: ", WIRE_REPLY(TIMEOUT),
+                            writes ? "nothing was done" : "no answer");
+        router->stats.errors_timeout++;
+    }
+    return unknown;
 }
 
 void router_command_error(struct router *router, struct router_call *call, struct base_builder *out)
@@ -158,7 +154,7 @@ void router_command_error(struct router *router, struct router_call *call, struc
     struct base_builder *text = &router->scratch;
     text->size = 0;
     const struct router_map *map = router_courier_map(router->courier);
-    bool unknown = append_outcome(map, call, text);
+    bool unknown = append_outcome(router, map, call, text);
     if (worst->type == ROUTER_REFUSED) {
         base_builder_text(text, refusal_text(map, worst));
         if (worst->status == TORC_FULL)
@@ -168,14 +164,11 @@ void router_command_error(struct router *router, struct router_call *call, struc
         base_builder_text(text, worst->reason);
         append_where(router, worst, text);
         base_builder_text(text, unknown ? "; read what is there before you write it again"
-                                        : "; try again, and see torc-admin status");
+                                        : WIRE_ENDING_TRY_AGAIN);
     } else {
         router_key_error(call->command, call->tally.error, text);
     }
     router_error_count(router, base_builder_bytes(text));
     call->has_failed = true;
-    router->stats.errors_timeout += begins_with(text, "TIMEOUT ");
-    router->stats.errors_unknown += begins_with(text, "UNKNOWN ");
-    router->stats.errors_misconf += begins_with(text, "MISCONF ");
     router_reply_error_bytes(out, base_builder_bytes(text));
 }

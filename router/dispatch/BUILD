@@ -25,6 +25,7 @@ cc_library(
         "//lib/monitor:clients",
         "//lib/monitor:failures",
         "//lib/wire:envelope",
+        "//lib/wire:replies",
         "//ring",
         "//router:contract",
         "//router/cache",

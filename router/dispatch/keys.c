@@ -4,6 +4,7 @@
 #include "router/dispatch/dispatch_int.h"
 
 #include "lib/base/mutant.h"
+#include "lib/wire/replies.h"
 #include "router/cache/cache.h"
 #include "router/command/key/call.h"
 #include "router/command/key/executor.h"
@@ -118,9 +119,8 @@ static enum router_begun fail_too_large(struct router *router, struct router_con
                                         size_t size)
 {
     base_builder_clear(&router->scratch);
-    base_builder_format(&router->scratch,
-                        "ERR command is too large: %zu bytes, the limit inflight_size_max is %zu",
-                        size, router->config.courier.inflight_size_max);
+    base_builder_format(&router->scratch, WIRE_REPLY(LARGE_COMMAND), size,
+                        router->config.courier.inflight_size_max);
     return router_fail(router, connection);
 }
 

@@ -74,6 +74,7 @@ cc_library(
     deps = [
         ":client",
         "//lib/base",
+        "//lib/wire:replies",
         "//router/courier",
         "//router/dispatch",
         "//router/resp",

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/wire/replies.h"
 #include "router/libtorc/reply.h"
 #include "router/resp/token.h"
 
@@ -92,49 +93,20 @@ static void value_copy(struct base_bytes *rest, struct room *room, struct torc_v
 
 /* ---- Outcomes ---- */
 
-static bool has_code(const char *error, const char *code)
-{
-    return strncmp(error, code, strlen(code)) == 0;
-}
-
-/* Commands give only a text, which may come from a node of any version. Only its beginning counts, since the rest may
- * quote the caller's words. */
 static const struct error_row {
-    const char *beginning;
     enum torc_status status;
     enum libtorc_limit limit;
-} error_rows[] = {
-    {"TIMEOUT ", TORC_TIMEOUT, LIBTORC_NO_LIMIT},
-    {"UNBLOCKED ", TORC_CLOSED, LIBTORC_NO_LIMIT},
-    {"LOADING ", TORC_LOADING, LIBTORC_NO_LIMIT},
-    {"ERR the limits of sizes have just changed", TORC_BUSY, LIBTORC_NO_LIMIT},
-    {"ERR a producer ID or an idempotent ID may have", TORC_TOO_LARGE, LIBTORC_NO_LIMIT},
-    {"ERR all libraries together", TORC_INVALID, LIBTORC_VALUE_LIMIT},
-    {"ERR an element is larger", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
-    {"ERR command is too large", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
-    {"ERR key is too large", TORC_TOO_LARGE, LIBTORC_KEY_LIMIT},
-    {"ERR string exceeds maximum allowed size", TORC_TOO_LARGE, LIBTORC_STRING_LIMIT},
-    {"ERR the command is too large", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
-    {"ERR the keys are longer", TORC_TOO_LARGE, LIBTORC_NO_LIMIT},
-    {"ERR the queued commands are larger", TORC_TOO_LARGE, LIBTORC_TRANSACTION_LIMIT},
-    {"ERR the string has grown beyond", TORC_INVALID, LIBTORC_VALUE_LIMIT},
-    {"ERR the value is too large", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
-    {"ERR the values are too long", TORC_TOO_LARGE, LIBTORC_NO_LIMIT},
-    {"ERR too many elements", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
-    {"ERR too many ", TORC_TOO_LARGE, LIBTORC_NO_LIMIT},
-    {"ERR value is too large", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
-    {"ERR value would be larger", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
-    {"ERR refused: SWAPDB needs", TORC_UNSUPPORTED, LIBTORC_NO_LIMIT},
-    {"ERR refused: the transaction is too large", TORC_TOO_LARGE, LIBTORC_TRANSACTION_LIMIT},
-    {"", TORC_INVALID, LIBTORC_NO_LIMIT},
+} error_rows[WIRE_REPLY_COUNT] = {
+    [WIRE_REPLY_OTHER] = {TORC_INVALID, LIBTORC_NO_LIMIT},
+#define REPLY(name, status, limit, text)                                                           \
+    [WIRE_REPLY_##name] = {TORC_##status, LIBTORC_##limit##_LIMIT},
+#define REFUSAL REPLY
+#include "lib/wire/replies.def"
 };
 
 static const struct error_row *row_of(const char *error)
 {
-    const struct error_row *row = error_rows;
-    while (!has_code(error, row->beginning))
-        row++;
-    return row;
+    return &error_rows[wire_reply_decode(base_bytes_text(error))];
 }
 
 enum libtorc_limit libtorc_reply_limit(const struct torc_reply *reply)
@@ -148,9 +120,8 @@ enum libtorc_limit libtorc_reply_limit(const struct torc_reply *reply)
 /* router/command/error.c begins an error with UNKNOWN whenever the command may have changed something. */
 static enum torc_status status_of(const struct torc_value *error, enum torc_status refusal)
 {
-    if (has_code(error->bytes.data, "UNKNOWN "))
-        return TORC_UNKNOWN;
-    return refusal != TORC_OK ? libtorc_refusal_status(refusal) : row_of(error->bytes.data)->status;
+    const enum torc_status status = row_of(error->bytes.data)->status;
+    return status == TORC_UNKNOWN || refusal == TORC_OK ? status : libtorc_refusal_status(refusal);
 }
 
 static void outcome_set(struct torc_reply *reply, const struct libtorc_replied *replied)

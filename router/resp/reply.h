@@ -18,6 +18,10 @@ void router_reply_simple(struct base_builder *out, const char *text);
 /* `text` begins with the error's code ("ERR ..."). Line ends within it become spaces. */
 void router_reply_error(struct base_builder *out, const char *text);
 void router_reply_error_bytes(struct base_builder *out, struct base_bytes text);
+/* For a text without line ends. */
+#define ROUTER_REPLY_ERROR_FORMAT(out, ...)                                                        \
+    (base_builder_text(out, "-"), base_builder_format(out, __VA_ARGS__),                           \
+     base_builder_text(out, "\r\n"))
 void router_reply_integer(struct base_builder *out, int64_t number);
 void router_reply_bulk(struct base_builder *out, struct base_bytes bytes);
 void router_reply_bulk_text(struct base_builder *out, const char *text);

@@ -31,6 +31,7 @@ cc_library(
         "//lib/collection",
         "//lib/value",
         "//lib/wire:op",
+        "//lib/wire:replies",
         "//ring",
         "//router/cache",
         "//router/command",

@@ -1,6 +1,7 @@
 #include "router/transaction/attempt.h"
 
 #include "lib/base/assert.h"
+#include "lib/wire/replies.h"
 #include "router/command/local/time.h"
 #include "router/transaction/code/catalog.h"
 #include "router/transaction/code/eval.h"
@@ -130,12 +131,7 @@ static void round_release(struct router_batch *batch)
 static const struct router_outcome too_large = {
     .type = ROUTER_REFUSED,
     .status = TORC_TOO_LARGE,
-    .reason = "the transaction is too large, and nothing was done: it may have 32767 reads and "
-              "writes of keys in 256 shards, write request_size_max bytes, and read "
-              "transaction_size_max; in one shard it may touch 288 MiB of values, and change "
-              "values of 64 MiB (32 MiB if it has keys in other shards too). "
-              "A key that a script deletes counts twice. Split the work "
-              "over several transactions",
+    .reason = WIRE_REPLY(LARGE_TRANSACTION),
 };
 
 static void end_too_large(struct router_batch *batch)
@@ -143,12 +139,7 @@ static void end_too_large(struct router_batch *batch)
     struct base_builder text = base_builder_empty(batch->router->allocator);
     struct router_outcome failure = too_large;
     if (router_batch_may_be_long(batch)) {
-        base_builder_format(&text,
-                            "the transaction is too large, and nothing was done: its keys and "
-                            "values, and its reply, "
-                            "may each take %zu bytes (transaction_size_max). It may use 256 "
-                            "shards, and lock about a "
-                            "million keys in each. Raise that setting, or split the work",
+        base_builder_format(&text, WIRE_REPLY(LARGE_LONG_TRANSACTION),
                             batch->router->config.transaction_size_max);
         *base_builder_grow(&text, 1) = 0;
         failure.reason = (const char *)text.data;

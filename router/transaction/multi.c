@@ -1,5 +1,6 @@
 #include "router/transaction/multi.h"
 
+#include "lib/wire/replies.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
@@ -20,10 +21,9 @@ enum router_begun router_multi_queue(struct router *router, struct router_connec
                        router, &(struct router_words){command, resp->args, resp->arg_count});
     if (!allowed || connection->queued.size > router->config.transaction_size_max) {
         multi->failed = true;
-        return router_fail_text(
-            router, connection,
-            allowed ? "ERR the queued commands are larger than the limit transaction_size_max"
-                    : "ERR Command not allowed inside a transaction");
+        return router_fail_text(router, connection,
+                                allowed ? WIRE_REPLY(LARGE_QUEUE)
+                                        : "ERR Command not allowed inside a transaction");
     }
     if (!multi->failed)
         router_statement_append(router_table(router), &connection->queued,
@@ -109,9 +109,7 @@ enum router_begun router_watch_begin(struct router *router, struct router_connec
     if (resp->arg_count > ROUTER_TRANSACTION_KEYS_MAX ||
         connection->watches.size > router->config.transaction_size_max) {
         connection->watch_failed = true;
-        return router_fail_text(
-            router, connection,
-            "ERR too many keys are watched: a transaction may have 32767 reads and writes of keys");
+        return router_fail_text(router, connection, WIRE_REPLY(MANY_WATCHES));
     }
     if (!router_admit(router, connection, 1 /* operation */, 0 /* bytes */))
         return ROUTER_BEGUN_LATER;

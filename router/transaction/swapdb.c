@@ -3,6 +3,7 @@
  * as a transaction, so it needs no batch.
  */
 #include "lib/base/key.h"
+#include "lib/wire/replies.h"
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
 #include "router/command/users/users.h"
@@ -29,8 +30,7 @@ static void swap_send(struct router *router, struct router_call *call)
     if (ring->vnode_count > WIRE_OPS_MAX) {
         swap_end(
             router, call,
-            &(struct router_outcome){.type = ROUTER_REFUSED,
-                                     .reason = "SWAPDB needs a cluster of at most 32768 vnodes"});
+            &(struct router_outcome){.type = ROUTER_REFUSED, .reason = WIRE_REPLY(MANY_VNODES)});
         return;
     }
     for (uint32_t vnode = 0; vnode < ring->vnode_count; vnode++)

@@ -20,11 +20,6 @@ enum collection_command_id {
 #undef CALL
 };
 
-/* For a command that needs a long string whole. */
-#define COLLECTION_LONG_STRING_ERROR                                                               \
-    "ERR the string has grown beyond value_size_max, so commands can use only its bits and "       \
-    "ranges; read it with GETRANGE, at most value_size_max bytes at a time"
-
 enum collection_effect { COLLECTION_READS, COLLECTION_WRITES, COLLECTION_ADDS };
 
 enum collection_traits {

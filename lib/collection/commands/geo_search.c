@@ -5,6 +5,7 @@
 #include "lib/collection/commands/geo_int.h"
 
 #include "lib/base/sift.h"
+#include "lib/wire/replies.h"
 
 /* How a command differs from GEOSEARCH. */
 enum form {
@@ -125,7 +126,7 @@ static size_t polygon_read(struct search *search, size_t word)
     else if (count < 3 || (uint64_t)count > (run->arg_count - word - 1) / 2)
         (void)collection_fail(run, "ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
     else if (count > CORNERS_MAX)
-        (void)collection_fail(run, "ERR too many vertices: the limit is 65536");
+        (void)collection_fail(run, WIRE_REPLY(MANY_VERTICES));
     if (run->has_failed)
         return 1;
     struct collection_position *corners =

@@ -5,6 +5,8 @@
 
 #include "lib/collection/commands/commands_int.h"
 
+#include "lib/wire/replies.h"
+
 struct sort {
     struct collection_run *run;
     bool is_descending, is_alphabetic, is_unsorted;
@@ -57,7 +59,7 @@ static bool pattern_find(struct sort *sort, struct base_bytes pattern, struct ba
     struct collection *key = sort->run->open(sort->run->context, base_builder_bytes(&sort->name));
     if (arrow == end) {
         if (key->head.type == BASE_TYPE_LONG_STRING)
-            return collection_fail(sort->run, COLLECTION_LONG_STRING_ERROR);
+            return collection_fail(sort->run, WIRE_REPLY(LONG_STRING));
         *ret_value = key->string;
         return key->head.type == BASE_TYPE_STRING;
     }

@@ -3,6 +3,7 @@
  */
 #include "lib/base/hash.h"
 #include "lib/collection/commands/streams_int.h"
+#include "lib/wire/replies.h"
 
 /* The sum of the pairs' hashes, twice with different seeds. Unlike XOR, a sum counts a repeated pair. */
 struct base_bytes collection_content_id(const struct collection_run *run, size_t word,
@@ -20,8 +21,7 @@ struct base_bytes collection_content_id(const struct collection_run *run, size_t
 bool collection_name_check(struct collection_run *run, size_t word)
 {
     return run->args[word].size <= COLLECTION_IDMP_NAME_SIZE_MAX ||
-           collection_fail(run,
-                           "ERR a producer ID or an idempotent ID may have at most 65536 bytes");
+           collection_fail(run, WIRE_REPLY(LONG_PRODUCER_ID));
 }
 
 static struct collection *stream_open(struct collection_run *run)

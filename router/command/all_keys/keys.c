@@ -2,6 +2,7 @@
  * router/command/all_keys/keys -- KEYS: one pass over the ring, in one reply. The pass covers each token once.
  * So no key comes twice, and every key that exists all the time is listed.
  */
+#include "lib/wire/replies.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
@@ -53,9 +54,7 @@ static void reply(struct router *router, struct router_call *call, struct base_b
             call->has_failed = true;
             router_error_count(router, base_bytes_text("ERR"));
         }
-        router_reply_error(out,
-                           "ERR the keys are longer than the limit client_output_max: use SCAN, "
-                           "which gives them in parts");
+        router_reply_error(out, WIRE_REPLY(LONG_KEY_LIST));
         return;
     }
     router_reply_array(out, walk->found_count);

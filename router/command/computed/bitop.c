@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/word.h"
+#include "lib/wire/replies.h"
 #include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
@@ -36,8 +37,7 @@ bool router_bitop_check(const struct base_bytes *args, size_t arg_count, struct 
         base_builder_format(error, "ERR BITOP %s must be called with at least two source keys.",
                             names[bitop - ROUTER_BITOP_AND]);
     else if (arg_count - 3 >= WIRE_OPS_BASIC_MAX)
-        base_builder_format(error, "ERR too many keys: the limit is %u sources",
-                            (unsigned)WIRE_OPS_BASIC_MAX - 1);
+        base_builder_format(error, WIRE_REPLY(MANY_SOURCES), (unsigned)WIRE_OPS_BASIC_MAX - 1);
     else
         return true;
     return false;

@@ -2,6 +2,7 @@
  * router/command/computed/hyperloglog -- PFCOUNT and PFMERGE. Both merge the registers of their keys in
  * computing->second. computing->value keeps the header of the first key.
  */
+#include "lib/wire/replies.h"
 #include "router/command/command_int.h"
 #include "router/command/computation.h"
 #include "router/command/handlers.h"
@@ -71,8 +72,7 @@ static bool plan_reads(struct router_planning *planning)
 {
     if (planning->plan->op_count <= WIRE_OPS_BASIC_MAX)
         return router_planning_simple(planning, WIRE_OP_GET, NULL);
-    base_builder_format(planning->error, "ERR too many keys: the limit is %u",
-                        (unsigned)WIRE_OPS_BASIC_MAX);
+    base_builder_format(planning->error, WIRE_REPLY(MANY_KEYS), (unsigned)WIRE_OPS_BASIC_MAX);
     return false;
 }
 

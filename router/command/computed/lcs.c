@@ -2,6 +2,7 @@
 
 #include "lib/base/number.h"
 #include "lib/base/word.h"
+#include "lib/wire/replies.h"
 #include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
@@ -183,11 +184,8 @@ void router_lcs_reply(const struct base_bytes *args, size_t arg_count, struct ba
     struct table table = {.a = a, .b = b};
     options_read(args, arg_count, &options);
     if ((uint64_t)a.size * b.size > ROUTER_LCS_PRODUCT_MAX) {
-        base_builder_format(
-            out,
-            "-ERR the values are too long for LCS: %zu times %zu bytes, the limit of "
-            "the product is %u\r\n",
-            a.size, b.size, (unsigned)ROUTER_LCS_PRODUCT_MAX);
+        ROUTER_REPLY_ERROR_FORMAT(out, WIRE_REPLY(LONG_LCS), a.size, b.size,
+                                  (unsigned)ROUTER_LCS_PRODUCT_MAX);
         return;
     }
     if (a.size == 0 || b.size == 0)

@@ -5,6 +5,7 @@
 #include "lib/collection/commands/call.h"
 #include "lib/collection/reply.h"
 #include "lib/collection/words.h"
+#include "lib/wire/replies.h"
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
@@ -217,9 +218,7 @@ bool router_plan_call(struct router_planning *planning)
     const struct collection_command *command = collection_command(planning->command->collection);
     struct wire_op *op = &planning->plan->op;
     if (words_need_router(planning->command, planning->args, planning->arg_count, planning->limits))
-        return router_planning_fail(planning,
-                                    "ERR the limits of sizes have just changed, and nothing "
-                                    "was done: try again");
+        return router_planning_fail(planning, WIRE_REPLY(LIMITS_CHANGED));
     op->a = collection_call_write(planning->command->collection, planning->args,
                                   planning->arg_count, planning->error);
     if (op->a == COLLECTION_NO_COMMAND)

@@ -1,6 +1,7 @@
 /*
  * router/command/key/pfadd -- PFADD. The router hashes the elements, and the key's shard raises the registers.
  */
+#include "lib/wire/replies.h"
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
@@ -17,8 +18,7 @@ bool router_plan_pfadd(struct router_planning *planning)
     if (!router_planning_fits(planning))
         return false;
     if (room > planning->limits->value_size_max) {
-        base_builder_format(planning->error,
-                            "ERR too many elements: the limit value_size_max allows %u",
+        base_builder_format(planning->error, WIRE_REPLY(MANY_ELEMENTS),
                             (unsigned)planning->limits->value_size_max / VALUE_HLL_UPDATE_SIZE);
         return false;
     }

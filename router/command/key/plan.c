@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
 #include "lib/base/number.h"
+#include "lib/wire/replies.h"
 #include "router/command/computation.h"
 #include "router/resp/empty_key.h"
 
@@ -87,9 +88,8 @@ bool router_planning_fits(struct router_planning *planning)
     for (size_t i = 0; i < planning->plan->op_count; i++) {
         struct wire_op op = router_plan_op(planning->plan, planning->args, i);
         if (op.key.size > limits->key_size_max && !router_plan_takes_long_key(planning->plan, i)) {
-            base_builder_format(planning->error,
-                                "ERR key is too large: %zu bytes, the limit key_size_max is %u",
-                                op.key.size, (unsigned)limits->key_size_max);
+            base_builder_format(planning->error, WIRE_REPLY(LARGE_KEY), op.key.size,
+                                (unsigned)limits->key_size_max);
             return false;
         }
         /* Such a PUT has two values, and the limit holds for each. */
@@ -97,9 +97,8 @@ bool router_planning_fits(struct router_planning *planning)
         if (value_size > limits->value_size_max && op.condition == WIRE_IF_VALUE)
             value_size = op.a > value_size - op.a ? op.a : value_size - op.a;
         if (value_size > limits->value_size_max) {
-            base_builder_format(planning->error,
-                                "ERR value is too large: %zu bytes, the limit value_size_max is %u",
-                                value_size, (unsigned)limits->value_size_max);
+            base_builder_format(planning->error, WIRE_REPLY(LARGE_VALUE), value_size,
+                                (unsigned)limits->value_size_max);
             return false;
         }
         if (op.key.size <= planning->plan->key_size_max)

@@ -2,6 +2,7 @@
 
 #include "lib/base/number.h"
 #include "lib/base/word.h"
+#include "lib/wire/replies.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"
@@ -93,7 +94,7 @@ const char *router_restore_error(enum router_dump_status status)
         [ROUTER_DUMP_OK] = NULL,
         [ROUTER_DUMP_CHECKSUM] = "ERR DUMP payload version or checksum are wrong",
         [ROUTER_DUMP_FORMAT] = "ERR Bad data format",
-        [ROUTER_DUMP_TOO_LARGE] = "ERR value would be larger than the limit value_size_max",
+        [ROUTER_DUMP_TOO_LARGE] = WIRE_REPLY(LARGE_RESULT),
     };
     return errors[status];
 }

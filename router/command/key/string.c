@@ -4,6 +4,7 @@
  */
 #include "lib/base/number.h"
 #include "lib/base/word.h"
+#include "lib/wire/replies.h"
 #include "router/command/handlers.h"
 #include "router/command/key/comparison.h"
 #include "router/command/key/plan.h"
@@ -264,8 +265,7 @@ bool router_plan_setrange(struct router_planning *planning)
     if (offset < 0)
         return router_planning_fail(planning, "ERR offset is out of range");
     if (value.size > 0 && (uint64_t)offset + value.size > REDIS_VALUE_SIZE_MAX)
-        return router_planning_fail(planning,
-                                    "ERR string exceeds maximum allowed size (proto-max-bulk-len)");
+        return router_planning_fail(planning, WIRE_REPLY(LARGE_OFFSET));
     planning->plan->op.a = (uint64_t)offset;
     planning->plan->op.value = value;
     return router_planning_simple(planning, WIRE_OP_SET_RANGE, router_key_reply_integer);

@@ -4,6 +4,7 @@
  */
 #include "lib/base/number.h"
 #include "lib/base/word.h"
+#include "lib/wire/replies.h"
 #include "router/command/handlers.h"
 #include "router/command/local/client_filter.h"
 #include "router/command/local/client_ids.h"
@@ -217,7 +218,7 @@ void router_local_client_kill(struct router_local *local)
         if (kill_chosen(local, &filters) > 0)
             router_local_ok(local);
         else
-            router_local_fail(local, ROUTER_NO_SUCH_CLIENT);
+            router_local_fail(local, WIRE_REPLY(NO_SUCH_CLIENT));
     }
     router_filters_fini(&filters);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "lib/base/number.h"
+#include "lib/wire/replies.h"
 #include "router/command/local/client_ids.h"
 #include "router/command/users/users.h"
 #include "router/command/absent.h"
@@ -80,7 +81,7 @@ bool router_local_names(struct router_local *local)
 {
     bool fits = local->arg_count <= NAMES_MAX + 2;
     if (!fits)
-        router_local_fail(local, "ERR too many names: 4096 at most");
+        router_local_fail(local, WIRE_REPLY(MANY_NAMES));
     return fits;
 }
 

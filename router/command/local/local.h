@@ -32,10 +32,6 @@ static inline bool router_replies_are_early(const struct router *router)
     return router_version_is_early(router_redis_version(router));
 }
 
-/* A router that finds nothing to kill has not failed, as long as another one finds something. */
-#define ROUTER_NO_SUCH_CLIENT "ERR No such client"
-#define ROUTER_NOT_BUSY       "NOTBUSY No scripts in execution right now."
-
 /* Where an entry of a log begins in the reply. */
 struct router_mark {
     uint64_t unix_us;

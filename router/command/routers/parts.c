@@ -4,6 +4,8 @@
  */
 #include "router/command/routers/routers_int.h"
 
+#include "lib/wire/replies.h"
+
 enum { NUMBER_SIZE = 8 };
 
 /* ---- Running ---- */
@@ -98,8 +100,10 @@ static size_t line_size(struct base_bytes reply)
 struct base_bytes router_parts_error(struct base_bytes part)
 {
     struct base_bytes reply = piece_next(&part).reply;
-    bool has_failed = begins_with(reply, "-") && !begins_with(reply, "-" ROUTER_NO_SUCH_CLIENT) &&
-                      !begins_with(reply, "-" ROUTER_NOT_BUSY);
+    const enum wire_reply code = wire_reply_decode(inside(reply, 1));
+    /* A router that finds nothing to kill has not failed, as long as another one finds something. */
+    bool has_failed =
+        begins_with(reply, "-") && code != WIRE_REPLY_NO_SUCH_CLIENT && code != WIRE_REPLY_NOT_BUSY;
     return has_failed ? inside(reply, 1) : base_bytes_text("");
 }
 

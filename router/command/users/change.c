@@ -10,6 +10,7 @@
 #include "lib/base/level_refusal.h"
 #include "lib/base/levels.h"
 #include "lib/base/word.h"
+#include "lib/wire/replies.h"
 #include "lib/wire/troubles.h"
 #include "router/command/handlers.h"
 #include "router/command/keyspace.h"
@@ -303,7 +304,7 @@ enum router_begun router_acl_deluser_begin(struct router *router,
     const struct router_resp *resp = &connection->resp;
     struct acl_list names = {.count = 0};
     if (resp->arg_count > 2 + ACCESS_USERS_MAX)
-        return router_fail_text(router, connection, "ERR too many names: 1024 at most");
+        return router_fail_text(router, connection, WIRE_REPLY(MANY_USERS));
     for (size_t i = 2; i < resp->arg_count; i++) {
         if (acl_name_is_default(resp->args[i]))
             return router_fail_text(router, connection, "ERR The 'default' user cannot be removed");

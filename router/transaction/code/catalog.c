@@ -1,6 +1,7 @@
 #include "router/transaction/code/catalog.h"
 
 #include "lib/base/assert.h"
+#include "lib/wire/replies.h"
 
 enum {
     LEASE_US = 100000,
@@ -234,8 +235,8 @@ static void check_done(struct router *router, struct router_call *, uint32_t,
     static const struct router_outcome too_large = {
         .type = ROUTER_REFUSED,
         .status = TORC_TOO_LARGE,
-        .reason = "the stored functions are larger than the limit value_size_max; "
-                  "`torc-admin limits` raises the limit"};
+        .reason = "the stored functions are larger than the limit "
+                  "value_size_max" WIRE_ENDING_RAISE_LIMIT};
     struct router_catalog *catalog = catalog_of(router);
     struct wire_result generation, functions;
     size_t cursor = 0;

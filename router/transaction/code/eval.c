@@ -2,6 +2,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/number.h"
+#include "lib/wire/replies.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/local/monitor.h"
@@ -428,7 +429,7 @@ static void slow_kill(struct router_local *local, bool kills_functions)
     if (any)
         router_local_ok(local);
     else
-        router_local_fail(local, ROUTER_NOT_BUSY);
+        router_local_fail(local, WIRE_REPLY(NOT_BUSY));
 }
 
 void router_local_script_kill(struct router_local *local)

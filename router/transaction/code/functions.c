@@ -2,6 +2,7 @@
 
 #include "lib/base/glob.h"
 #include "lib/base/word.h"
+#include "lib/wire/replies.h"
 #include "router/rdb/library.h"
 #include "router/command/handlers.h"
 #include "router/command/key/dump.h"
@@ -94,8 +95,7 @@ static bool libraries_put(struct router_batch *batch, const struct router_librar
     bool fits = value.size <= batch->limits.value_size_max;
     bool is_same = base_bytes_equal(base_builder_bytes(&value), row->now.value);
     if (!fits)
-        base_builder_text(error, "ERR all libraries together would be larger than the limit "
-                                 "value_size_max");
+        base_builder_text(error, WIRE_REPLY(LARGE_LIBRARIES));
     else if (is_same)
         router_catalog_await(batch, row);
     else if (value.size == 0)
@@ -149,8 +149,7 @@ static bool add(struct router_libraries *libraries, struct router_script *script
     if (libraries->count <= RDB_LIBRARIES_MAX && libraries->text_size <= RDB_LIBRARIES_SIZE_MAX &&
         libraries->work <= WORK_MAX)
         return true;
-    base_builder_text(error, "ERR too many functions: a cluster may have 1024 libraries with 8 MiB "
-                             "of code, whose top levels run 20 million instructions in all");
+    base_builder_text(error, WIRE_REPLY(MANY_FUNCTIONS));
     return false;
 }
 

@@ -3,6 +3,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
 #include "lib/base/mutant.h"
+#include "lib/wire/replies.h"
 #include "router/command/local/time.h"
 #include "router/command/users/users.h"
 #include "router/transaction/commit/commit.h"
@@ -33,8 +34,8 @@ enum {
 static const struct router_outcome value_too_large = {
     .type = ROUTER_REFUSED,
     .status = TORC_TOO_LARGE,
-    .reason = "a stored value is larger than the limit value_size_max, and nothing was done; "
-              "`torc-admin limits` raises the limit",
+    .reason = "a stored value is larger than the limit value_size_max, and nothing was "
+              "done" WIRE_ENDING_RAISE_LIMIT,
 };
 
 static struct base_builder *ops_of(const struct router_batch *batch)

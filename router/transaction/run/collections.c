@@ -9,6 +9,7 @@
 #include "lib/collection/commands/call.h"
 #include "lib/collection/elements.h"
 #include "lib/collection/fields.h"
+#include "lib/wire/replies.h"
 #include "router/command/key/call.h"
 #include "router/command/local/local.h"
 #include "router/command/local/time.h"
@@ -226,12 +227,11 @@ static const char *changes_check(struct router_opening *opening, enum router_kee
         if (at->row == NULL && at->change == COLLECTION_DELETED)
             at->change = COLLECTION_UNCHANGED;
         if (at->collection.trouble == TORC_TOO_LARGE)
-            error = "ERR an element is larger than the limit value_size_max, or the key would have "
-                    "more than 4294967295 elements";
+            error = WIRE_REPLY(LARGE_ELEMENT);
         else if (at->collection.trouble != TORC_OK)
             error = ROUTER_COLLECTION_DAMAGED;
         else if (at->row == NULL && at->change != COLLECTION_UNCHANGED)
-            error = "ERR key is too large: it is longer than the limit key_size_max";
+            error = WIRE_REPLY(LARGE_NEW_KEY);
     }
     return error;
 }
@@ -420,10 +420,8 @@ static bool words_fit(const struct router_execution *execution)
     for (size_t i = 2; i < statement->arg_count; i++) {
         if (statement->args[i].size <= size_max)
             continue;
-        base_builder_format(
-            execution->out,
-            "-ERR value is too large: %zu bytes, the limit value_size_max is %u\r\n",
-            statement->args[i].size, (unsigned)size_max);
+        ROUTER_REPLY_ERROR_FORMAT(execution->out, WIRE_REPLY(LARGE_VALUE), statement->args[i].size,
+                                  (unsigned)size_max);
         return false;
     }
     return true;

@@ -4,6 +4,7 @@
  */
 #include "lib/base/word.h"
 #include "lib/collection/fields.h"
+#include "lib/wire/replies.h"
 #include "ring/token.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
@@ -102,9 +103,8 @@ static void copy_run(const struct router_execution *execution, const struct copy
     if (!exists && copy->renames)
         router_reply_error(execution->out, "ERR no such key");
     else if (exists && to == NULL)
-        base_builder_format(execution->out,
-                            "-ERR key is too large: %zu bytes, the limit key_size_max is %u\r\n",
-                            copy->name.size, (unsigned)batch->limits.key_size_max);
+        ROUTER_REPLY_ERROR_FORMAT(execution->out, WIRE_REPLY(LARGE_KEY), copy->name.size,
+                                  (unsigned)batch->limits.key_size_max);
     else if (copy->renames && copy->replaces)
         router_reply_simple(execution->out, "OK");
     else

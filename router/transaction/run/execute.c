@@ -1,6 +1,7 @@
 #include "router/transaction/run/execute.h"
 
 #include "lib/base/assert.h"
+#include "lib/wire/replies.h"
 #include "router/cache/tracking.h"
 #include "router/command/computation.h"
 #include "router/command/key/call.h"
@@ -147,8 +148,6 @@ static void plan_run(const struct router_execution *execution, const struct rout
 
 /* ---- Commands that compute something of values ---- */
 
-static const char too_large[] = "ERR value would be larger than the limit value_size_max";
-
 static struct router_row *first_row(const struct router_execution *execution,
                                     const struct router_plan *plan)
 {
@@ -171,7 +170,7 @@ static bool sources_are_strings(const struct router_execution *execution,
         row->observed |= !row->written;
         const char *error = execution->statement->command->computation->type_error;
         if (base_summary_is_long_string(row->now.summary))
-            error = COLLECTION_LONG_STRING_ERROR;
+            error = WIRE_REPLY(LONG_STRING);
         router_reply_error(
             execution->out,
             error != NULL ? error
@@ -206,7 +205,7 @@ static bool partial_run(const struct router_execution *execution, const struct r
     if (!statement->command->computation->compute_ranges(
             statement->args, statement->arg_count, execution->protocol,
             execution->batch->limits.value_size_max, &string, execution->out))
-        router_reply_error(execution->out, too_large);
+        router_reply_error(execution->out, WIRE_REPLY(LARGE_RESULT));
     execution->batch->work += statement->arg_count / 4;
     return true;
 }
@@ -259,7 +258,7 @@ static void computation_run(const struct router_execution *execution,
                                                 .value = base_builder_bytes(&computing.value)});
     }
     if (computed == ROUTER_COMPUTED_TOO_LARGE)
-        router_reply_error(execution->out, too_large);
+        router_reply_error(execution->out, WIRE_REPLY(LARGE_RESULT));
     else
         base_builder_append(execution->out, base_builder_bytes(&computing.reply));
     batch->space.copied += computing.work;

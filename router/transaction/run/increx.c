@@ -7,6 +7,7 @@
 #include "lib/base/decimal.h"
 #include "lib/base/number.h"
 #include "lib/base/word.h"
+#include "lib/wire/replies.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"
@@ -190,7 +191,7 @@ static bool value_store(struct router_batch *batch, struct increx *increx,
     struct wire_op put = increx->put;
     bool had_expiry = row->now.live && row->now.expiry_ms != 0;
     if (value.size > batch->limits.value_size_max)
-        return fail(increx, "ERR value would be larger than the limit value_size_max");
+        return fail(increx, WIRE_REPLY(LARGE_RESULT));
     if ((increx->options & ENX) != 0 && had_expiry)
         put = (struct wire_op){.type = WIRE_OP_PUT, .expiry_mode = WIRE_EXPIRY_KEEP};
     put.value = value;
@@ -223,9 +224,8 @@ static bool increment_run(const struct router_execution *execution, struct incre
     struct router_row *row =
         router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_VALUE);
     if (row == NULL) {
-        base_builder_format(increx->planning.error,
-                            "ERR key is too large: %zu bytes, the limit key_size_max is %u",
-                            statement->args[1].size, (unsigned)batch->limits.key_size_max);
+        base_builder_format(increx->planning.error, WIRE_REPLY(LARGE_KEY), statement->args[1].size,
+                            (unsigned)batch->limits.key_size_max);
         return false;
     }
     increx->put.key = row->key;

@@ -1,6 +1,7 @@
 /*
  * router/transaction/run/restore -- DUMP of a key that may be a collection, and RESTORE of a collection.
  */
+#include "lib/wire/replies.h"
 #include "router/rdb/value.h"
 #include "router/command/handlers.h"
 #include "router/command/key/restore.h"
@@ -29,7 +30,7 @@ void router_atomic_dump(const struct router_execution *execution)
         router_dump_write_collection(value, &dump);
     bool has_run = router_opening_end(&opening, ROUTER_KEEPS_NOTHING, execution->out);
     if (has_run && is_long)
-        router_reply_error(execution->out, COLLECTION_LONG_STRING_ERROR);
+        router_reply_error(execution->out, WIRE_REPLY(LONG_STRING));
     else if (has_run && dump.size == 0)
         router_reply_null(execution->out, execution->protocol);
     else if (has_run)
@@ -51,11 +52,8 @@ static const char *payload_read(const struct router_execution *execution,
         return plan->error;
     batch->space.copied += payload.size;
     enum router_dump_status status = router_dump_read_collection(payload, size_max, value);
-    return status == ROUTER_DUMP_TOO_LARGE
-               ? "ERR the value is too large, and nothing was done: an element may have "
-                 "value_size_max bytes, and all elements together transaction_size_max, or "
-                 "request_size_max without long transactions"
-               : router_restore_error(status);
+    return status == ROUTER_DUMP_TOO_LARGE ? WIRE_REPLY(LARGE_PAYLOAD)
+                                           : router_restore_error(status);
 }
 
 void router_atomic_restore(const struct router_execution *execution)

@@ -66,6 +66,11 @@ torc_purity_test(
 )
 
 torc_purity_test(
+    name = "replies_purity_test",
+    core = "//lib/wire:replies",
+)
+
+torc_purity_test(
     name = "envelope_purity_test",
     core = "//lib/wire:envelope",
 )
@@ -159,6 +164,11 @@ torc_unit_test(
         "//lib/wire:routers",
         "//tests/lib:counting",
     ],
+)
+
+torc_unit_test(
+    name = "replies_test",
+    deps = ["//lib/wire:replies"],
 )
 
 torc_unit_test(

@@ -44,6 +44,7 @@ sh_test(
         name = name,
         deps = [
             "//lib/wire:body",
+            "//lib/wire:replies",
             "//router/command",
             "//router/dispatch",
             "//router/libtorc:client",

@@ -2,6 +2,9 @@
 
 #include <criterion/criterion.h>
 #include <math.h>
+#include <string.h>
+
+#include "lib/wire/replies.h"
 
 static struct torc_reply *reply_of(const char *resp, struct libtorc_replied replied)
 {
@@ -78,12 +81,12 @@ Test(libtorc_value, an_error_tells_its_limit)
     } rows[] = {
         {"+OK\r\n", TORC_OK, LIBTORC_NO_LIMIT},
         {"-ERR no such key_size_max\r\n", TORC_OK, LIBTORC_NO_LIMIT},
-        {"-ERR too many vertices\r\n", TORC_OK, LIBTORC_NO_LIMIT},
-        {"-ERR key is too large\r\n", TORC_OK, LIBTORC_KEY_LIMIT},
-        {"-ERR string exceeds maximum allowed size\r\n", TORC_OK, LIBTORC_STRING_LIMIT},
+        {"-ERR too many vertices: the limit is 65536\r\n", TORC_OK, LIBTORC_NO_LIMIT},
+        {"-ERR key is too large: 70 bytes, the limit key_size_max is 64\r\n", TORC_OK,
+         LIBTORC_KEY_LIMIT},
+        {"-ERR string exceeds maximum allowed size (string_size_max)\r\n", TORC_OK,
+         LIBTORC_STRING_LIMIT},
         {"-ERR refused: a stored value is larger\r\n", TORC_TOO_LARGE, LIBTORC_VALUE_LIMIT},
-        {"-ERR refused: the transaction is too large\r\n", TORC_TOO_LARGE,
-         LIBTORC_TRANSACTION_LIMIT},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct torc_reply *reply =
@@ -91,6 +94,54 @@ Test(libtorc_value, an_error_tells_its_limit)
         cr_assert_eq(libtorc_reply_limit(reply), rows[i].limit, "row %zu", i);
         torc_reply_free(reply);
     }
+}
+
+/* Writes the row as a router does, with and without the place that a script appends. */
+static void row_check(enum wire_reply code, const char *format, enum torc_status status,
+                      enum libtorc_limit limit)
+{
+    for (int in_script = 0; in_script < 2; in_script++) {
+        char resp[1024] = "-", *at = resp + 1;
+        for (const char *from = format; *from != '\0'; from++) {
+            at = *from == '%' ? stpcpy(at, "1234") : mempcpy(at, from, 1);
+            from = *from == '%' ? strchr(from, 'u') : from;
+        }
+        (void)stpcpy(at, in_script ? " script: 0f, on @user_script:1.\r\n" : "\r\n");
+        const enum torc_status refusal =
+            limit == LIBTORC_TRANSACTION_LIMIT && in_script ? status : TORC_OK;
+        struct torc_reply *reply = reply_of(resp, (struct libtorc_replied){.refusal = refusal});
+        cr_assert_eq(wire_reply_decode(base_bytes_text(torc_reply_text(reply))), code, "%s", resp);
+        cr_assert_eq(torc_reply_status(reply), status, "%s", resp);
+        cr_assert_eq(libtorc_reply_limit(reply), limit, "%s", resp);
+        torc_reply_free(reply);
+    }
+}
+
+/* No row hides a later one. */
+Test(libtorc_value, each_row_of_the_errors_comes_back)
+{
+#define REPLY(name, status, limit, text)                                                           \
+    row_check(WIRE_REPLY_##name, text, TORC_##status, LIBTORC_##limit##_LIMIT);
+#define REFUSAL(name, status, limit, text)                                                         \
+    row_check(WIRE_REPLY_##name, WIRE_REFUSAL_TEXT text, TORC_##status, LIBTORC_##limit##_LIMIT);
+#include "lib/wire/replies.def"
+    row_check(WIRE_REPLY_OTHER, "ERR too many cats", TORC_INVALID, LIBTORC_NO_LIMIT);
+    row_check(WIRE_REPLY_OTHER, "ERR unknown command 'ERR No such client'", TORC_INVALID,
+              LIBTORC_NO_LIMIT);
+}
+
+/* These are the bytes that nodes and routers of version 0.23.2 send. */
+Test(libtorc_value, errors_of_the_last_release_keep_their_codes)
+{
+    row_check(WIRE_REPLY_LONG_STRING,
+              "ERR the string has grown beyond value_size_max, so commands can use only its bits "
+              "and ranges; read it with GETRANGE, at most value_size_max bytes at a time",
+              TORC_INVALID, LIBTORC_VALUE_LIMIT);
+    row_check(WIRE_REPLY_LONG_PRODUCER_ID,
+              "ERR a producer ID or an idempotent ID may have at most 65536 bytes", TORC_TOO_LARGE,
+              LIBTORC_NO_LIMIT);
+    row_check(WIRE_REPLY_MANY_VERTICES, "ERR too many vertices: the limit is 65536", TORC_TOO_LARGE,
+              LIBTORC_NO_LIMIT);
 }
 
 /* No part of a reply is taken for a whole one, and nothing is read behind its end. */

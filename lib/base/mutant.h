@@ -333,6 +333,7 @@
     X(RECALL_IGNORES_REPLIES, "a router runs recalled transactions that have taken effect")        \
     X(TICKET_NOT_AWAITED, "a commit with messages does not wait for its ticket")                   \
     X(TICKET_LOSS_UNTOLD, "subscribers stay although a publisher with a ticket has fallen silent") \
+    X(ROLL_CALL_SKIPPED, "the sequencer does not wait for the nodes in a roll call")               \
     X(LATE_COMMIT_UNTOLD, "subscribers stay although a commit has outlived its ticket")            \
     X(MESSAGE_NOT_AWAITED, "a PUBLISH replies before the sequencer has its message")               \
     X(MESSAGE_GAP_IGNORED, "a router delivers messages although earlier ones were lost")           \

@@ -65,6 +65,7 @@ cc_library(
         "indexes.h",
         "loader.h",
         "op.h",
+        "owed.h",
         "scan.h",
         "ranges.h",
         "round.h",
@@ -123,7 +124,6 @@ cc_library(
     ],
     hdrs = [
         "keyspace.h",
-        "owed.h",
         "publisher.h",
     ],
     copts = TORC_CORE_COPTS,

@@ -4,6 +4,7 @@
 #include "lib/base/deadline.h"
 #include "lib/base/hash.h"
 #include "lib/base/key.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "lib/base/search.h"
 #include "lib/wire/owed.h"
@@ -14,7 +15,6 @@ enum {
     QUEUE_SIZE_MAX = 1 << 30,
     ASKED_MAX = 1024, /* Further tickets wait here, so that the sequencer's list stays short. */
     KEYS_SIZE_MAX = 1 << 20, /* A larger ticket is for all keys. */
-    COMMITS_SIZE_MAX = 256 * WIRE_OWED_COMMIT_SIZE,
 
     RENEW_US = WIRE_RELAY_RENEW_MS * 1000,
     /* A batch that goes into a session which has ended is lost. So after a longer pause the publisher first asks. */
@@ -28,7 +28,7 @@ enum {
     /* By then the sequencer has either taken the last batch, or ended the session. */
     GIVE_UP_US = WIRE_SESSION_SILENT_MS * 1000,
     SETTLE_US = 2 * ANSWER_US, /* Another publisher may first have asked the dead sequencer. */
-    COMMITS_US = 100 * 1000,   /* A node lists its applied commits no more often. */
+    TICKET_US = WIRE_TICKET_SILENT_MS * 900, /* The clocks may differ in their rates. */
 };
 
 struct ticket {
@@ -72,8 +72,7 @@ struct wire_publisher {
     size_t wanted_count;
 
     uint64_t doubted;
-    struct base_builder commits; /* The next WIRE_COMMITS_APPLIED. */
-    uint64_t commits_at_us;
+    uint64_t roll_call_us; /* As in Submit. */
 };
 
 struct wire_publisher *wire_publisher_new(const struct base_allocator *allocator,
@@ -85,7 +84,6 @@ struct wire_publisher *wire_publisher_new(const struct base_allocator *allocator
                                          .attempt = 1,
                                          .unanswered_us = BASE_NEVER,
                                          .timeout_us = BASE_NEVER,
-                                         .commits = base_builder_empty(allocator),
                                          .batch = base_builder_empty(allocator),
                                          .queue = base_builder_empty(allocator)};
     return publisher;
@@ -98,7 +96,6 @@ void wire_publisher_free(struct wire_publisher *publisher)
         base_builder_fini(&publisher->tickets[i].keys);
     base_array_free(allocator, publisher->tickets, &publisher->ticket_capacity,
                     sizeof(*publisher->tickets));
-    base_builder_fini(&publisher->commits);
     base_builder_fini(&publisher->batch);
     base_builder_fini(&publisher->queue);
     base_free(allocator, publisher, sizeof(*publisher));
@@ -109,6 +106,12 @@ void wire_publisher_receive_messages(struct wire_publisher *publisher, bool rece
     TORC_ASSERT(!receives || publisher->last_us == 0);
     publisher->receives = receives;
     publisher->due_us = 0;
+}
+
+void wire_publisher_set_incarnation(struct wire_publisher *publisher, uint32_t incarnation)
+{
+    TORC_ASSERT(publisher->last_us == 0);
+    publisher->attempt += (uint64_t)incarnation << 32;
 }
 
 void wire_publisher_bind(struct wire_publisher *publisher, uint32_t keyspace_events, bool is_bound)
@@ -124,8 +127,10 @@ const struct wire_session *wire_publisher_session(const struct wire_publisher *p
     return &publisher->session;
 }
 
-uint64_t wire_publisher_catch_up(struct wire_publisher *publisher)
+uint64_t wire_publisher_catch_up(struct wire_publisher *publisher, enum wire_catch_up kind)
 {
+    if (kind == WIRE_WITH_EVENTS)
+        publisher->roll_call_us = publisher->last_us + 1;
     publisher->due_us = 0;
     return publisher->last_us + 1;
 }
@@ -143,7 +148,7 @@ uint64_t wire_publisher_add(struct wire_publisher *publisher, struct wire_publis
     bool is_down = publisher->session.is_down;
     if (is_down && message.kind == WIRE_MESSAGE)
         message.kind = WIRE_LOST_MESSAGE;
-    if (message.kind != WIRE_MESSAGE)
+    if (message.kind == WIRE_LOST_MESSAGE)
         message.text.size = 0;
     bool fits = publisher->queue.size < (is_down ? QUEUE_SIZE_PAUSE : QUEUE_SIZE_MAX);
     if (fits)
@@ -163,6 +168,11 @@ void wire_publisher_lose_events(struct wire_publisher *publisher)
         publisher->lost_events_mark = wire_publisher_add(publisher, wire_lost_events());
 }
 
+bool wire_publisher_is_taken(const struct wire_publisher *publisher, uint64_t mark)
+{
+    return mark <= publisher->taken;
+}
+
 bool wire_publisher_has_ended(const struct wire_publisher *publisher, uint64_t mark)
 {
     return mark <= publisher->taken || mark <= publisher->failed;
@@ -180,8 +190,8 @@ bool wire_publisher_has_room(const struct wire_publisher *publisher)
 
 bool wire_publisher_is_drained(const struct wire_publisher *publisher)
 {
-    return publisher->session.is_down || (publisher->taken == publisher->added &&
-                                          publisher->commits.size == 0 && !publisher->may_be_bound);
+    return publisher->session.is_down ||
+           (publisher->taken == publisher->added && !publisher->may_be_bound);
 }
 
 /* ---- Tickets ---- */
@@ -302,45 +312,6 @@ void wire_publisher_doubt(struct wire_publisher *publisher, uint64_t count)
     publisher->doubted = count;
 }
 
-/* Without a sequencer the queue is bounded, so a long list becomes a loss. */
-static void commits_enqueue(struct wire_publisher *publisher)
-{
-    if (publisher->session.is_down)
-        (void)wire_publisher_add(publisher, (struct wire_published){.kind = WIRE_LOST_ALL});
-    else
-        enqueue(publisher,
-                &(struct wire_published){.kind = WIRE_COMMITS_APPLIED,
-                                         .text = base_builder_bytes(&publisher->commits)});
-    base_builder_clear(&publisher->commits);
-}
-
-/* If any commit of a sender and tag is in doubt, then so is the one with the lowest number. */
-void wire_publisher_note_commit(struct wire_publisher *publisher, struct wire_client_id client,
-                                uint64_t number)
-{
-    for (size_t i = 0; i < publisher->commits.size; i += WIRE_OWED_COMMIT_SIZE) {
-        uint8_t *at = publisher->commits.data + i;
-        uint64_t listed = base_get_le64(at + 16);
-        if (base_get_le64(at) == client.high && base_get_le64(at + 8) == client.low &&
-            wire_owed_tag(listed) == wire_owed_tag(number)) {
-            base_put_le64(at + 16, base_earlier(listed, number));
-            return;
-        }
-    }
-    if (publisher->commits.size == COMMITS_SIZE_MAX)
-        commits_enqueue(publisher);
-    uint8_t *at = base_builder_grow(&publisher->commits, WIRE_OWED_COMMIT_SIZE);
-    base_put_le64(at, client.high);
-    base_put_le64(at + 8, client.low);
-    base_put_le64(at + 16, number);
-}
-
-static uint64_t commits_due_us(const struct wire_publisher *publisher)
-{
-    return publisher->commits.size > 0 && publisher->session.is_open ? publisher->commits_at_us
-                                                                     : BASE_NEVER;
-}
-
 /* ---- The end of a session ---- */
 
 static bool returns_ticket(struct base_bytes items)
@@ -391,7 +362,7 @@ static void session_end(struct wire_publisher *publisher, bool is_down)
         (struct wire_session){.is_down = is_down, .lost_count = publisher->session.lost_count};
     publisher->attempt++;
     publisher->session_id = publisher->number = publisher->due_us = 0;
-    publisher->position = publisher->told_position = 0;
+    publisher->position = publisher->told_position = publisher->roll_call_us = 0;
     publisher->wants_repeat = false;
 }
 
@@ -401,7 +372,7 @@ static bool has_work(const struct wire_publisher *publisher)
 {
     return publisher->receives || publisher->keyspace_events != 0 || publisher->may_be_bound ||
            publisher->ticket_count > 0 || publisher->taken < publisher->added ||
-           publisher->commits.size > 0 || publisher->unanswered_us != BASE_NEVER;
+           publisher->unanswered_us != BASE_NEVER;
 }
 
 static bool may_begin_batch(const struct wire_publisher *publisher)
@@ -435,6 +406,7 @@ static void submission_make(struct wire_publisher *publisher, uint64_t now_us,
     out->submit.is_bound = publisher->is_bound;
     out->submit.keyspace_events = publisher->keyspace_events;
     out->submit.doubted = publisher->doubted;
+    out->submit.roll_call_us = publisher->roll_call_us;
     publisher->may_be_bound |= publisher->is_bound;
     if (has_batch)
         publisher->batch_asked_us = publisher->asked_us;
@@ -453,10 +425,6 @@ bool wire_publisher_turn(struct wire_publisher *publisher, const uint32_t *nodes
         now_us >= publisher->unanswered_us + GIVE_UP_US)
         session_end(publisher, true /* is_down */);
     tickets_ask(publisher);
-    if (now_us >= commits_due_us(publisher)) {
-        commits_enqueue(publisher);
-        publisher->commits_at_us = now_us + COMMITS_US;
-    }
     if (now_us >= publisher->timeout_us)
         publisher->target = publisher->session.node = 0;
     if (may_begin_batch(publisher) && now_us - publisher->answered_us >= FRESH_US)
@@ -483,8 +451,8 @@ uint64_t wire_publisher_wake_at_us(const struct wire_publisher *publisher)
 {
     if (may_begin_batch(publisher) || may_ask(publisher))
         return 0;
-    uint64_t at_us = base_earlier(publisher->due_us, publisher->timeout_us);
-    return has_work(publisher) ? base_earlier(at_us, commits_due_us(publisher)) : BASE_NEVER;
+    return has_work(publisher) ? base_earlier(publisher->due_us, publisher->timeout_us)
+                               : BASE_NEVER;
 }
 
 /* ---- Answers ---- */
@@ -577,6 +545,8 @@ bool wire_publisher_take(struct wire_publisher *publisher, uint32_t node,
     publisher->target = session->node = node;
     session->is_open = true;
     session->is_down = false;
+    session->roll_call = answer->roll_call;
+    session->tickets_until_us = base_max(session->tickets_until_us, answer->asked_us + TICKET_US);
     if (answer->spread > session->spread)
         session->spread = answer->spread;
     if (answer->asked_us ==
@@ -590,7 +560,10 @@ bool wire_publisher_take(struct wire_publisher *publisher, uint32_t node,
             ticket->state = GRANTED;
     }
     bool continues = messages_take(publisher, answer);
-    if (answer->position <= publisher->position && answer->asked_us > session->caught_up)
-        session->caught_up = answer->asked_us;
+    if (answer->position <= publisher->position) {
+        uint64_t *marks = session->caught_up;
+        marks[WIRE_WITHOUT_EVENTS] = base_max(marks[WIRE_WITHOUT_EVENTS], answer->asked_us);
+        marks[WIRE_WITH_EVENTS] = base_max(marks[WIRE_WITH_EVENTS], answer->roll_call_us);
+    }
     return continues;
 }

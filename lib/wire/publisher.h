@@ -36,6 +36,9 @@ void wire_publisher_free(struct wire_publisher *publisher);
 
 /* Whether it takes messages. Only a new session can begin to do so. */
 void wire_publisher_receive_messages(struct wire_publisher *publisher, bool receives);
+/* Only for a node, before the first turn. The sequencer may still send to the sessions of the node's earlier starts, and
+ * this publisher must not take those answers for its own. */
+void wire_publisher_set_incarnation(struct wire_publisher *publisher, uint32_t incarnation);
 /* Only for a node. While its setting of keyspace notifications is not 0, it keeps a session. A bound node may owe events at
  * any time. If it falls silent, the sequencer reports them lost. */
 void wire_publisher_bind(struct wire_publisher *publisher, uint32_t keyspace_events, bool is_bound);
@@ -59,10 +62,12 @@ void wire_publisher_give_back(struct wire_publisher *publisher, uint64_t ticket)
 
 /* ---- Messages ---- */
 
-/* Queues a copy of a message, or of the notice of a loss. Returns its mark, which is higher than all earlier ones. */
+/* Queues a copy of a message, of the notice of a loss, or of a node's report. Returns its mark, which is higher than all earlier ones. */
 uint64_t wire_publisher_add(struct wire_publisher *publisher, struct wire_published message);
 /* Queues the notice that unknown keyspace notifications are lost. */
 void wire_publisher_lose_events(struct wire_publisher *publisher);
+/* Whether the sequencer has all up to the mark, or notices of their loss. */
+bool wire_publisher_is_taken(const struct wire_publisher *publisher, uint64_t mark);
 /* Whether the messages up to the mark have their place in the order, or have failed. */
 bool wire_publisher_has_ended(const struct wire_publisher *publisher, uint64_t mark);
 /* Whether the message may be lost. Its subscribers then lose their connections. */
@@ -79,11 +84,11 @@ uint16_t wire_publisher_tag(const struct wire_publisher *publisher, uint64_t tic
                             bool has_publish);
 /* Tagged requests up to this count may take effect although the sender has given them up. Call it before the next turn. */
 void wire_publisher_doubt(struct wire_publisher *publisher, uint64_t count);
-/* Only for a node: a tagged request has taken effect. */
-void wire_publisher_note_commit(struct wire_publisher *publisher, struct wire_client_id client,
-                                uint64_t number);
 
 /* ---- The session ---- */
+
+/* A subscriber of keyspace notifications also needs the losses that the nodes have yet to report. */
+enum wire_catch_up { WIRE_WITHOUT_EVENTS, WIRE_WITH_EVENTS, WIRE_CATCH_UPS };
 
 struct wire_session {
     bool is_open;
@@ -94,13 +99,15 @@ struct wire_session {
     uint64_t spread; /* As in the message Sequenced. */
     /* Until then, the sums of topics from `node` have all confirmed subscriptions. */
     uint64_t lease_until_us;
-    uint64_t caught_up;  /* See wire_publisher_catch_up. */
-    uint64_t lost_count; /* Messages that were added as lost, or became so. */
+    uint64_t tickets_until_us;          /* The sequencer takes no ticket away before then. */
+    uint64_t roll_call;                 /* As in the message Sequenced. */
+    uint64_t caught_up[WIRE_CATCH_UPS]; /* See wire_publisher_catch_up. */
+    uint64_t lost_count;                /* Messages that were added as lost, or became so. */
 };
 
 const struct wire_session *wire_publisher_session(const struct wire_publisher *publisher);
 /* Asks the sequencer at once. When `caught_up` has reached the result, the router has all messages from before this call. */
-uint64_t wire_publisher_catch_up(struct wire_publisher *publisher);
+uint64_t wire_publisher_catch_up(struct wire_publisher *publisher, enum wire_catch_up kind);
 
 /* ---- The network ---- */
 

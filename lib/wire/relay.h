@@ -30,6 +30,7 @@ enum wire_item_kind {
     WIRE_TICKET_RETURNED,
     WIRE_LEADER_REPLACED, /* The same. The channel is the u64 id of the node that has led a shard before the publisher. */
     WIRE_COMMITS_APPLIED, /* The same. The text lists commits that owe messages (lib/wire/owed.h). */
+    WIRE_ROLL_CALL_ANSWERED, /* The same. The channel is the u64 id of the call. The text has the u32 shards that the node leads. */
     WIRE_ITEM_KINDS,
 };
 

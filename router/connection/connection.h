@@ -377,10 +377,10 @@ struct router {
     /* Publish and subscribe: router/command/local/pubsub.h. */
     struct router_subscriptions subscriptions;
     struct router_relay *relay;
-    bool subscribers_wait, publishers_wait; /* Such connections may have ROUTER_WAIT_RELAY. */
-    uint64_t catch_up_mark;                 /* The lowest one of all connections, or 0. */
-    struct router_list held;                /* Items: the connections that have a held_version. */
-    struct router_list monitors;            /* Items: the connections that have sent MONITOR. */
+    bool subscribers_wait, publishers_wait;  /* Such connections may have ROUTER_WAIT_RELAY. */
+    uint64_t catch_up_marks[WIRE_CATCH_UPS]; /* The lowest ones of all connections, or 0. */
+    struct router_list held;                 /* Items: the connections that have a held_version. */
+    struct router_list monitors;             /* Items: the connections that have sent MONITOR. */
 
     /* Caches: router/cache. */
     struct router_feed *feed;

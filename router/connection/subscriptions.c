@@ -111,6 +111,18 @@ static size_t subscription_size(const struct router_subscriptions *all, struct b
            (all->shared != NULL ? WIRE_TOPIC_OVERHEAD + name.size : 0);
 }
 
+bool router_topic_may_begin_with(enum router_topic_kind kind, struct base_bytes name,
+                                 struct base_bytes prefix)
+{
+    for (size_t i = 0; i < prefix.size; i++) {
+        if (i < name.size && kind == ROUTER_PATTERN && memchr("*?[\\", name.data[i], 4) != NULL)
+            return true;
+        if (i == name.size || name.data[i] != prefix.data[i])
+            return false;
+    }
+    return true;
+}
+
 void router_subscriptions_add(struct router_subscriptions *all,
                               struct router_subscriber *subscriber, enum router_topic_kind kind,
                               struct base_bytes name)
@@ -126,6 +138,7 @@ void router_subscriptions_add(struct router_subscriptions *all,
     subscriber->size += subscription_size(all, name);
     all->size += subscription_size(all, name);
     all->counts[kind]++;
+    subscriber->event_count += router_topic_may_begin_with(kind, name, wire_lost_events().channel);
     if (all->shared != NULL)
         wire_topics_add(all->shared, (enum wire_topic_kind)kind, name, 1);
 }
@@ -143,6 +156,7 @@ void router_subscriptions_remove(struct router_subscriptions *all,
     subscriber->size -= subscription_size(all, name);
     all->size -= subscription_size(all, name);
     all->counts[kind]--;
+    subscriber->event_count -= router_topic_may_begin_with(kind, name, wire_lost_events().channel);
     if (all->shared != NULL)
         wire_topics_add(all->shared, (enum wire_topic_kind)kind, name, -1);
     router_list_remove(&subscriber->topics[kind], &subscription->in_subscriber);

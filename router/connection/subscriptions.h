@@ -40,7 +40,8 @@ struct router_subscriber {
     struct router_connection *connection;
     uint64_t id;                                   /* Unique, and not 0. */
     struct router_list topics[ROUTER_TOPIC_KINDS]; /* Items: struct router_topic. */
-    size_t size; /* Bytes of its subscriptions, as if it shared no topic. */
+    size_t size;        /* Bytes of its subscriptions, as if it shared no topic. */
+    size_t event_count; /* Its subscriptions that may get keyspace notifications. */
 };
 
 struct router_topic {
@@ -71,6 +72,10 @@ static inline size_t router_subscriber_count(const struct router_subscriber *sub
     return subscriber->topics[ROUTER_CHANNEL].count + subscriber->topics[ROUTER_PATTERN].count +
            subscriber->topics[ROUTER_SHARD_CHANNEL].count;
 }
+
+/* Whether the topic may have a channel with this beginning. */
+bool router_topic_may_begin_with(enum router_topic_kind kind, struct base_bytes name,
+                                 struct base_bytes prefix);
 
 /* Copies the name. A no-op if the subscription exists. */
 void router_subscriptions_add(struct router_subscriptions *all,

@@ -65,6 +65,8 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
                                                 .machine = machine,
                                                 .allocator = allocator,
                                                 .group = config->machine.group};
+    service->upkeep.witness =
+        (struct shard_witness){.machine = machine, .publisher = config->publisher};
     service->upkeep.remover = (struct shard_remover){.allocator = allocator,
                                                      .expiries = &service->expiries,
                                                      .machine = machine,
@@ -420,6 +422,8 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
     service->waiters = (struct service_all_waiters){.pass_at_ms = BASE_NEVER};
     service_rounds_forget_wanted(service);
     service->rounds.has_met = false;
+    /* A roll call may come before the next leader acts. */
+    shard_witness_report_all(&service->upkeep.witness);
     shard_upkeep_reset(&service->upkeep);
 }
 
@@ -642,10 +646,6 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
 {
     shard_machine_applied(service->machine);
     shard_feed_report(service->feed, turn);
-    bool has_sequencer = service->config.map->feature_level >= CLUSTER_LEVEL_SAFE;
-    shard_witness_report(&service->witness, service->outcomes,
-                         service->expiries.leads || shard_service_may_publish(service),
-                         has_sequencer ? service->config.publisher : NULL);
     uint64_t mark = shard_expiries_publish(&service->expiries);
     size_t cursor = 0;
     struct shard_outcome outcome;
@@ -689,15 +689,12 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
     struct consensus_info info;
     shard_group_info(service->group, &info);
     shard_expiries_follow(&service->expiries, &info, turn->now_ms);
-    shard_witness_follow(&service->witness, &info);
     service->fetch.awaited = NULL;
     while ((event = shard_group_turn(service->group, turn, &output)) != SHARD_GROUP_IDLE) {
         if (event == SHARD_GROUP_DECIDED) {
             shard_expiries_applying(&service->expiries, &output.apply);
             enum torc_status status = service_fetch_apply(service, &output, turn->now_ms);
             shard_turn_add_work(turn, entry_work + shard_machine_take_work(service->machine));
-            if (status == TORC_OK)
-                shard_witness_applied(&service->witness, output.apply.slot, service->outcomes);
             shard_group_applied(service->group, status);
         } else if (event == SHARD_GROUP_APPLIED) {
             take_outcomes(service, turn);
@@ -716,6 +713,13 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
 bool shard_service_may_publish(const struct shard_service *service)
 {
     return service->expiries.last_slot != 0;
+}
+
+bool shard_service_answer_roll_call(const struct shard_service *service)
+{
+    if (shard_service_leads(service))
+        shard_witness_report_all(&service->upkeep.witness);
+    return service->leadership.stage == SHARD_ACTS;
 }
 
 uint32_t shard_service_take_muted(struct shard_service *service)

@@ -62,6 +62,9 @@ void shard_service_trim(struct shard_service *service, size_t keep_max);
 
 /* Whether it has proposed entries whose expiries it has not published yet. */
 bool shard_service_may_publish(const struct shard_service *service);
+/* Reports the commits whose senders owe messages. Returns whether the replica leads, and has applied the entries of all
+ * its predecessors. */
+bool shard_service_answer_roll_call(const struct shard_service *service);
 /* Returns the muted_events of the writes that the leader has answered or given up since the last call. */
 uint32_t shard_service_take_muted(struct shard_service *service);
 

@@ -13,7 +13,6 @@
 #include "shard/leader/throttle.h"
 #include "shard/leader/upkeep.h"
 #include "shard/leader/waiting.h"
-#include "shard/leader/witness.h"
 #include "shard/machine/requests/walk.h"
 
 enum {
@@ -140,7 +139,6 @@ struct shard_service {
     struct shard_listeners listeners;
     struct shard_feed *feed;
     struct shard_expiries expiries;
-    struct shard_witness witness;
     uint32_t muted_events;   /* The write that is being admitted has these. */
     bool awaits_predecessor; /* As `expiries` said when the leadership was last followed. */
     struct shard_transactions *txns;

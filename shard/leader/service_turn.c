@@ -458,8 +458,9 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         return wake_at;
     if (shard_upkeep_has_to_trim(&service->upkeep))
         return base_earlier(wake_at, now_ms);
-    uint64_t stages_at = shard_upkeep_stages_at(&service->upkeep);
-    wake_at = base_earlier(wake_at, stages_at > now_ms ? stages_at : now_ms);
+    uint64_t entry_at = base_earlier(shard_upkeep_stages_at(&service->upkeep),
+                                     shard_witness_wake_at(&service->upkeep.witness));
+    wake_at = base_earlier(wake_at, entry_at > now_ms ? entry_at : now_ms);
     return base_earlier(wake_at, removal_wake_at(service, clocks, now_ms));
 }
 

@@ -7,6 +7,7 @@
 #include "shard/machine/state/counts.h"
 #include "shard/machine/state/first_count.h"
 #include "shard/machine/state/journal.h"
+#include "shard/machine/state/owed.h"
 
 enum {
     COUNT_INTERVAL_MS = 20, /* Leaves most of the time to clients' writes. */
@@ -28,6 +29,8 @@ void shard_upkeep_reset(struct shard_upkeep *upkeep)
     upkeep->trim_history = upkeep->trim_position = 0;
     shard_remover_reset(&upkeep->remover);
     upkeep->indexer = (struct shard_indexer){0};
+    upkeep->witness =
+        (struct shard_witness){.machine = upkeep->machine, .publisher = upkeep->witness.publisher};
 }
 
 bool shard_upkeep_is_waiting(const struct shard_upkeep *upkeep)
@@ -93,6 +96,14 @@ static bool propose_removal(struct shard_upkeep *upkeep, uint64_t stamp,
                             const struct shard_leader_sink *sink)
 {
     uint64_t slot = shard_remover_turn(&upkeep->remover, upkeep->now_ms, stamp, sink);
+    if (slot > 0)
+        upkeep->slot = slot;
+    return slot > 0;
+}
+
+static bool propose_reported(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)
+{
+    uint64_t slot = shard_witness_turn(&upkeep->witness, upkeep->now_ms, sink);
     if (slot > 0)
         upkeep->slot = slot;
     return slot > 0;
@@ -256,7 +267,7 @@ static void propose_at_leisure(struct shard_upkeep *upkeep,
                                const struct shard_leader_sink *sink)
 {
     if (upkeep->closes && !upkeep->is_held && !machine->closed &&
-        shard_machine_is_unused(upkeep->machine))
+        shard_machine_is_unused(upkeep->machine) && shard_owed_all(upkeep->machine).size == 0)
         propose_close(upkeep, sink);
     else if (shard_upkeep_records_at(upkeep, upkeep->now_ms, stamp) <= upkeep->now_ms)
         propose_tick(upkeep, sink);
@@ -277,7 +288,7 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
         purge_rest(upkeep);
     stages_watch(upkeep, machine.clock);
     shard_indexer_note_idle(&upkeep->indexer, upkeep->now_ms);
-    if (propose_step(upkeep, sink))
+    if (propose_reported(upkeep, sink) || propose_step(upkeep, sink))
         return;
     if (machine.settings.version < upkeep->map->settings.version && !upkeep->is_held)
         propose_settings(upkeep, sink);

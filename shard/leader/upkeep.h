@@ -3,7 +3,7 @@
  * which gives a new group its vnodes; TICK, which moves the group's clock; the removal of expired
  * keys and garbage (remover.h); SETTINGS, which copies the limits and the loading mark from the map; the steps that count
  * old rows, and that purge flushed ones; the entries for indexes of names (indexer.h); the steps that finish long
- * transactions; TRIM, which drops rows of the key journal; and CLOSE, which ends a group before it
+ * transactions; TRIM, which drops rows of the key journal; REPORTED (witness.h); and CLOSE, which ends a group before it
  * is removed. Has at most one such entry under way.
  */
 #ifndef TORC_SHARD_LEADER_UPKEEP_H
@@ -17,6 +17,7 @@
 #include "shard/leader/indexer.h"
 #include "shard/leader/leader.h"
 #include "shard/leader/remover.h"
+#include "shard/leader/witness.h"
 #include "shard/machine/machine.h"
 
 /* The fields are public so that the service can embed the struct. */
@@ -27,6 +28,7 @@ struct shard_upkeep {
     struct shard_machine *machine;
     struct shard_remover remover;
     struct shard_indexer indexer;
+    struct shard_witness witness;
     bool closes;      /* The cluster map wants to remove the group. */
     bool is_held;     /* A recovery is under way, so the map may be one that was set back. */
     bool tick_wanted; /* A read found a key that has expired now, but not by the group's clock. */

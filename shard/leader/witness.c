@@ -1,39 +1,47 @@
 #include "shard/leader/witness.h"
 
-#include "lib/wire/owed.h"
+#include "lib/base/deadline.h"
 #include "lib/wire/publisher.h"
+#include "shard/machine/state/owed.h"
 
-/* The end of the log from before a restart only looks undecided, so a follower waits for a new entry. */
-void shard_witness_follow(struct shard_witness *witness, const struct consensus_info *info)
+/* The list must stay fresh: the sequencer forgets a sender 4 s after its exit, and would then close the subscribers. */
+enum { INTERVAL_MS = 100 };
+
+/* Returns the mark of the report, or 0. */
+static uint64_t report(const struct shard_witness *witness, struct base_bytes commits)
 {
-    bool leads = info->role == CONSENSUS_LEADER;
-    if (!witness->has_begun || (!leads && witness->undecided <= info->applied))
-        witness->after = info->decided;
-    if (leads || (witness->has_begun && info->last > info->decided && info->last != witness->last))
-        witness->undecided = info->last;
-    witness->last = info->last;
-    witness->has_begun = true;
+    if (witness->publisher == NULL || commits.size == 0)
+        return 0;
+    return wire_publisher_add(
+        witness->publisher, (struct wire_published){.kind = WIRE_COMMITS_APPLIED, .text = commits});
 }
 
-void shard_witness_applied(struct shard_witness *witness, uint64_t slot,
-                           const struct shard_outcomes *outcomes)
+void shard_witness_report_all(const struct shard_witness *witness)
 {
-    struct shard_outcome outcome;
-    while (slot <= witness->after &&
-           shard_outcomes_next(outcomes, &witness->after_cursor, &outcome))
-        continue;
+    (void)report(witness, shard_owed_all(witness->machine));
 }
 
-/* A leader's death closes the subscribers of keyspace notifications anyway, so followers leave those commits to it. */
-void shard_witness_report(struct shard_witness *witness, const struct shard_outcomes *outcomes,
-                          bool has_led, struct wire_publisher *publisher)
+uint64_t shard_witness_wake_at(const struct shard_witness *witness)
 {
-    const uint16_t wanted = has_led ? WIRE_OWES_EVENTS : WIRE_OWES_ANY_MESSAGE;
-    struct shard_outcome outcome;
-    while (publisher != NULL && shard_outcomes_next(outcomes, &witness->after_cursor, &outcome)) {
-        if (outcome.kind == SHARD_ANSWERED && (wire_owed_tag(outcome.number) & wanted) != 0 &&
-            wire_answer_status_of(outcome.answer) == WIRE_DONE)
-            wire_publisher_note_commit(publisher, outcome.client, outcome.number);
+    return shard_owed_all(witness->machine).size > 0 ? witness->at_ms : BASE_NEVER;
+}
+
+uint64_t shard_witness_turn(struct shard_witness *witness, uint64_t now_ms,
+                            const struct shard_leader_sink *sink)
+{
+    if (now_ms < shard_witness_wake_at(witness))
+        return 0;
+    if (!witness->has_reported) {
+        witness->mark = report(witness, shard_owed_sealed(witness->machine));
+        witness->has_reported = true;
     }
-    witness->after_cursor = 0;
+    if (witness->mark != 0 && !wire_publisher_is_taken(witness->publisher, witness->mark)) {
+        witness->at_ms = now_ms + INTERVAL_MS;
+        return 0;
+    }
+    uint8_t request[256];
+    const uint64_t slot = sink->propose_entry(
+        sink->context, base_bytes_of(request, shard_reported_write(request, sizeof(request))));
+    witness->has_reported = slot == 0;
+    return slot;
 }

@@ -1,36 +1,29 @@
 /*
- * shard/leader/witness -- tells the sequencer about the applied commits whose senders owe messages
- * (docs/understand/pubsub.md#late-commits).
- *
- * A leader may die between such a commit and its report. So a follower reports too, if it had the entry before that was
- * decided. A majority did. Entries that a replica only replays or catches up with are left out: the sequencer may have
- * forgotten their senders, and would close the subscribers.
+ * shard/leader/witness -- tells the sequencer about the applied commits whose senders owe messages, and then drops them
+ * from the shard's list (shard/machine/state/owed.h). A new leader repeats what its predecessor has not dropped.
  */
 #ifndef TORC_SHARD_LEADER_WITNESS_H
 #define TORC_SHARD_LEADER_WITNESS_H
 
-#include "paxos/consensus.h"
+#include "shard/leader/leader.h"
 #include "shard/machine/machine.h"
 
 struct wire_publisher;
 
-/* All zero at first. */
+/* The owner sets the first two fields, and zeroes the others for each leadership. */
 struct shard_witness {
-    bool has_begun;
-    uint64_t last;       /* The last slot of the log in the turn before. */
-    uint64_t undecided;  /* The last slot that it has seen undecided. */
-    uint64_t after;      /* It reports the entries behind this slot, */
-    size_t after_cursor; /* whose outcomes begin here. */
+    const struct shard_machine *machine;
+    struct wire_publisher *publisher; /* NULL: nothing is reported. */
+    bool has_reported;                /* The sealed part, */
+    uint64_t mark;                    /* with this mark of the publisher. */
+    uint64_t at_ms;
 };
 
-/* Call it in each turn, before the replica applies entries. */
-void shard_witness_follow(struct shard_witness *witness, const struct consensus_info *info);
-/* Call it when an entry has added its outcomes. */
-void shard_witness_applied(struct shard_witness *witness, uint64_t slot,
-                           const struct shard_outcomes *outcomes);
-/* Call it when the applied changes are written, and then clear the outcomes. `has_led`: the replica was the leader while it
- * had these entries. `publisher` NULL: nothing is reported. */
-void shard_witness_report(struct shard_witness *witness, const struct shard_outcomes *outcomes,
-                          bool has_led, struct wire_publisher *publisher);
+/* Call it only when its last entry is applied. Returns the slot of the entry that it has proposed, or 0. */
+uint64_t shard_witness_turn(struct shard_witness *witness, uint64_t now_ms,
+                            const struct shard_leader_sink *sink);
+uint64_t shard_witness_wake_at(const struct shard_witness *witness);
+/* Reports the whole list, for a roll call. */
+void shard_witness_report_all(const struct shard_witness *witness);
 
 #endif /* TORC_SHARD_LEADER_WITNESS_H */

@@ -221,6 +221,7 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
     run->entry_work = machine->work;
     run->records_bytes_max = entry->records_bytes_max;
     shard_records_open(&machine->records, records_max);
+    const size_t first_outcome = shard_outcomes_count(run->outcomes);
     enum torc_status status = TORC_OK;
     size_t at = 0;
     for (uint32_t i = 0; i < entry->request_count && status == TORC_OK; i++) {
@@ -241,6 +242,7 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
     }
     shard_rows_settle(run);
     records_put(run, slot);
+    shard_owed_note(run, first_outcome);
     if (shard_journal_is_used(machine))
         shard_journal_store(run);
     return status;

@@ -56,7 +56,7 @@ static enum torc_status records_load(struct shard_machine *machine)
 static enum torc_status letters_check(struct shard_machine *machine)
 {
     static const char known[] =
-        "abcdefghijklmnopqrstuvwxyz"; /* shard/machine/machine.h has the list. */
+        "abcdefghijklmnopqrstuvwxyzM"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);
@@ -103,6 +103,8 @@ static enum torc_status machine_load(struct shard_machine *machine)
     if (status == TORC_OK)
         status = records_load(machine);
     if (status == TORC_OK)
+        status = shard_owed_open(machine);
+    if (status == TORC_OK)
         status = shard_removal_open(machine);
     if (status == TORC_OK)
         status = shard_txn_open(machine);
@@ -128,7 +130,7 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     machine->settings.limits = config->limits;
     machine->key = machine->value = machine->tokens = base_builder_empty(allocator);
     machine->stored_ops = machine->locks = machine->prepared = base_builder_empty(allocator);
-    machine->journal.records = base_builder_empty(allocator);
+    machine->journal.records = machine->owed.commits = base_builder_empty(allocator);
     shard_removal_init(machine);
     shard_vnode_pages_init(machine);
     machine->vnodes_version = 1;
@@ -189,6 +191,7 @@ void shard_machine_close(struct shard_machine *machine)
     shard_sums_free(machine->sums);
     shard_machine_drop_lookahead(machine);
     shard_removal_close(machine);
+    base_builder_fini(&machine->owed.commits);
     base_builder_fini(&machine->key);
     base_builder_fini(&machine->value);
     base_builder_fini(&machine->tokens);

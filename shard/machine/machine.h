@@ -36,6 +36,7 @@
  *     'g' group32 'y'                    how far the sweep of the index has come: see sweep.c
  *     'g' group32 'z'                    a standby's position in its source's history: see load.c
  *     'g' group32 'j', 'g' group32 'k'   the key journal: see shard/machine/format/journal.h
+ *     'g' group32 'M' number64           a commit whose sender owes messages: see shard/machine/state/owed.h
  *     'g' group32 's' ...                the sums of the other rows: see shard/machine/format/sums.h
  *     'g' group32 'b' segment32          this replica's count of bytes: see shard/machine/state/bytes.h
  *     'g' group32 'n', 'g' group32 'i'   not the machine's: see shard/snapshot/start.h

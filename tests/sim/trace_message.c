@@ -285,6 +285,8 @@ static void print_items(struct base_bytes items)
             printf(", succeeds n%llu", (unsigned long long)base_get_le64(item.channel.data));
         else if (item.kind == WIRE_COMMITS_APPLIED)
             printf(", has applied commits with messages");
+        else if (item.kind == WIRE_ROLL_CALL_ANSWERED)
+            printf(", answers the roll call for %zu shards", item.text.size / sizeof(uint32_t));
         else if (item.kind >= WIRE_TICKET_ASKED)
             printf(", %s ticket %llu", item.kind == WIRE_TICKET_ASKED ? "wants" : "returns",
                    (unsigned long long)base_get_le64(item.channel.data));
@@ -309,7 +311,7 @@ static void print_sequencing(const struct sim *sim, const struct sim_head *head,
     begin(sim, head, 0);
     if (submit != NULL)
         printf(" SUBMIT attempt %llu session %04x batch %llu%s",
-               (unsigned long long)submit->attempt, (uint16_t)submit->session,
+               (unsigned long long)(uint32_t)submit->attempt, (uint16_t)submit->session,
                (unsigned long long)submit->number, submit->is_bound ? " bound" : "");
     else if (answer != NULL && answer->elsewhere)
         printf(" SEQUENCED elsewhere: n%u", answer->leader);

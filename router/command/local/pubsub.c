@@ -65,10 +65,20 @@ static bool publishes(const struct router_command *command)
     return (command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0;
 }
 
-static bool has_caught_up(const struct router *router, uint64_t mark)
+static bool has_caught_up(const struct router *router, enum wire_catch_up kind, uint64_t mark)
 {
-    return session_of(router)->caught_up >= mark || !session_of(router)->is_open ||
+    return session_of(router)->caught_up[kind] >= mark || !session_of(router)->is_open ||
            router->draining;
+}
+
+static bool any_has_caught_up(const struct router *router)
+{
+    for (enum wire_catch_up kind = 0; kind < WIRE_CATCH_UPS; kind++) {
+        if (router->catch_up_marks[kind] != 0 &&
+            has_caught_up(router, kind, router->catch_up_marks[kind]))
+            return true;
+    }
+    return false;
 }
 
 /* Messages that were published before an UNSUBSCRIBE may still be on their way. Commands of one turn share the wait. */
@@ -77,15 +87,19 @@ static bool must_catch_up(struct router *router, struct router_connection *conne
     if (router_subscriber_count(&connection->subscriber) == 0 ||
         connection->caught_up_us == router->now_us)
         return false;
+    const enum wire_catch_up kind =
+        connection->subscriber.event_count > 0 ? WIRE_WITH_EVENTS : WIRE_WITHOUT_EVENTS;
     if (connection->catch_up_mark == 0)
-        connection->catch_up_mark = wire_publisher_catch_up(router_relay_publisher(router->relay));
-    if (has_caught_up(router, connection->catch_up_mark)) {
+        connection->catch_up_mark =
+            wire_publisher_catch_up(router_relay_publisher(router->relay), kind);
+    if (has_caught_up(router, kind, connection->catch_up_mark)) {
         connection->catch_up_mark = 0;
         connection->caught_up_us = router->now_us;
         return false;
     }
-    if (router->catch_up_mark == 0 || connection->catch_up_mark < router->catch_up_mark)
-        router->catch_up_mark = connection->catch_up_mark;
+    uint64_t *lowest = &router->catch_up_marks[kind];
+    if (*lowest == 0 || connection->catch_up_mark < *lowest)
+        *lowest = connection->catch_up_mark;
     return true;
 }
 
@@ -256,19 +270,6 @@ void router_pubsub_tell(struct router *router, const struct wire_published *mess
         topic_deliver(router, topic, ROUTER_PATTERN, message);
 }
 
-/* Whether the topic may have a channel with this beginning. */
-static bool may_begin_with(enum router_topic_kind kind, struct base_bytes name,
-                           struct base_bytes prefix)
-{
-    for (size_t i = 0; i < prefix.size; i++) {
-        if (i < name.size && kind == ROUTER_PATTERN && memchr("*?[\\", name.data[i], 4) != NULL)
-            return true;
-        if (i == name.size || name.data[i] != prefix.data[i])
-            return false;
-    }
-    return true;
-}
-
 static void loss_deliver(struct router *router, struct base_bytes prefix)
 {
     for (enum router_topic_kind kind = 0; kind < ROUTER_TOPIC_KINDS; kind++) {
@@ -276,7 +277,8 @@ static void loss_deliver(struct router *router, struct base_bytes prefix)
              link != NULL; link = link->next) {
             const struct router_topic *topic = link->item;
             for (const struct router_link *at = topic->subscribers.first;
-                 at != NULL && may_begin_with(kind, topic->name, prefix); at = at->next)
+                 at != NULL && router_topic_may_begin_with(kind, topic->name, prefix);
+                 at = at->next)
                 subscriber_close(router, ((const struct router_subscriber *)at->item)->connection);
         }
     }
@@ -417,7 +419,7 @@ void router_pubsub_receive(struct router *router, const struct wire_envelope *en
 static void waiting_resume(struct router *router)
 {
     router->publishers_wait = router->subscribers_wait = false;
-    router->catch_up_mark = 0;
+    memset(router->catch_up_marks, 0, sizeof(router->catch_up_marks));
     router_connections_resume(router, ROUTER_WAIT_RELAY);
 }
 
@@ -470,7 +472,7 @@ uint64_t router_pubsub_send(struct router *router)
         at_us = base_earlier(at_us, held_release(router));
     if ((router->subscribers_wait &&
          (!subscribers_must_wait(router) || router_courier_awaits_upgrade(router->courier))) ||
-        (router->catch_up_mark != 0 && has_caught_up(router, router->catch_up_mark)) ||
+        any_has_caught_up(router) ||
         (router->publishers_wait && !publishers_must_wait(router) &&
          !router_relay_awaits_others(router->relay))) {
         waiting_resume(router);

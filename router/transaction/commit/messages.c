@@ -193,6 +193,9 @@ static void publish(struct router_batch *batch, bool is_lost)
     TORC_ASSERT(!own->has_published);
     own->has_published = true;
     own->had_ticket = own->tickets[0] != 0;
+    own->is_late = has_lost_ticket(batch) ||
+                   batch->router->now_us >=
+                       wire_publisher_session(publisher_of(batch->router))->tickets_until_us;
     is_lost |= has_lost_ticket(batch);
     for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         struct base_bytes rest = base_builder_bytes(&at->messages);
@@ -221,15 +224,19 @@ void router_messages_lose(struct router_batch *batch)
 }
 
 /* Success promises that no later message passes these. So a PUBLISH without a ticket fails. It has had no other effect.
- * A transaction with a ticket has committed, and must not get an error. Returns whether there is one: it must wait until the
- * sequencer has ended the ticket's session, and so has reported the loss. */
+ * A transaction with a ticket has committed, and should not get an error. Returns whether there is one: it must wait until the
+ * sequencer has ended the ticket's session, and so has reported the loss. But that report may have come before a late
+ * commit, and without a sequencer the router cannot tell whether the shard's has arrived. */
 static bool publishers_fail(const struct router_batch *batch)
 {
+    const bool is_reported = batch->publishing.had_ticket &&
+                             !(batch->publishing.is_late &&
+                               wire_publisher_session(publisher_of(batch->router))->is_down);
     bool has_committed = false;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         if (at->messages.size == 0 || !at->has_publish || at->is_void)
             continue;
-        if (batch->publishing.had_ticket && !at->is_pipelined) {
+        if (is_reported && !at->is_pipelined) {
             has_committed = true;
             continue;
         }

@@ -98,6 +98,7 @@ struct router_publishing {
     bool probes;      /* It waits for a shard's leader before it asks. */
     bool is_stopped;  /* It lacks a ticket or a sequencer, and its run is about to end. */
     bool has_published, had_ticket;
+    bool is_late;           /* The sequencer may have taken its ticket away before the commit. */
     uint64_t mark;          /* The replies wait for the messages up to here, */
     uint64_t replies_at_us; /* and until then. */
     bool waits;

@@ -36,6 +36,7 @@ enum {
     SHARD_COUNTS_LETTER = 'd',       /* The rows of shard/machine/state/counts.h. */
     SHARD_JOURNAL_HEAD_LETTER = 'j', /* The rows of journal.h. */
     SHARD_JOURNAL_ROW_LETTER = 'k',
+    SHARD_OWED_LETTER = 'M', /* The rows of shard/machine/state/owed.h. */
     SHARD_INDEX_SIZE = 8,
     SHARD_STATE_SIZE = 48,
     SHARD_SETTINGS_SIZE = 24,

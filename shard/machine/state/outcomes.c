@@ -49,6 +49,11 @@ void shard_outcomes_trim(struct shard_outcomes *outcomes, size_t keep_max)
     outcomes->items = NULL;
 }
 
+size_t shard_outcomes_count(const struct shard_outcomes *outcomes)
+{
+    return outcomes->count;
+}
+
 bool shard_outcomes_next(const struct shard_outcomes *outcomes, size_t *cursor,
                          struct shard_outcome *ret_outcome)
 {

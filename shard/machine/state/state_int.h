@@ -178,6 +178,12 @@ struct shard_rounds {
 
 /* Invariant: `state`, `settings` and `vnodes` already include the changes of the batch that is being
  * applied. */
+struct shard_owed { /* See owed.h. */
+    struct base_builder commits;
+    size_t sealed_size; /* The sealed part comes first. */
+    uint64_t first;     /* The number in the key of the first row. */
+};
+
 struct shard_machine {
     struct shard_machine_config config;
     struct store_kv *kv;
@@ -204,6 +210,7 @@ struct shard_machine {
     struct shard_traffic traffic;
     struct shard_deletion_count deletions;
     struct shard_records records;
+    struct shard_owed owed;
     struct shard_removal_queue queues[SHARD_REMOVAL_KIND_COUNT];
     uint64_t index_deleted_count;      /* Rows of the expiry index, since the machine was opened. */
     uint64_t sweep_clock;              /* The sweep checks the index rows up to this version. */
@@ -379,6 +386,7 @@ struct base_bytes shard_answer_end(struct shard_run *run, struct wire_client_id 
                                    uint64_t number);
 void shard_answer_drop(struct shard_run *run);
 /* Adds a complete outcome, and copies its answer. */
+size_t shard_outcomes_count(const struct shard_outcomes *outcomes);
 void shard_outcomes_add(struct shard_outcomes *outcomes, const struct shard_outcome *outcome);
 
 /* These three add a whole answer, and return its bytes. This one has no results. */
@@ -622,5 +630,12 @@ shard_state_rows_load(struct shard_machine *machine, char letter,
 /* Writes an internal request with one operation. The operation's value may already be in its place
  * behind the two headers. Returns the request's size. */
 size_t shard_internal_write(const struct wire_op *op, uint8_t *at, size_t capacity);
+
+/* ---- owed.c ---- */
+
+enum torc_status shard_owed_open(struct shard_machine *machine) TORC_MUST_CHECK;
+/* Lists the commits among the outcomes from `cursor` on. */
+void shard_owed_note(struct shard_run *run, size_t cursor);
+shard_run_function shard_reported_run;
 
 #endif /* TORC_SHARD_MACHINE_STATE_STATE_INT_H */

@@ -34,6 +34,11 @@ static struct shard_absence *absence_find(struct shard_sequencer *sequencer, uin
     return NULL;
 }
 
+bool shard_absence_lasts(struct shard_sequencer *sequencer, uint32_t node)
+{
+    return absence_find(sequencer, node) != NULL;
+}
+
 /* A node that is absent already keeps its time, but loses its excuse. */
 static void absence_add(struct shard_sequencer *sequencer, struct shard_absence added)
 {

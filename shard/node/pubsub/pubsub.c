@@ -27,6 +27,9 @@ struct node_pubsub {
     struct shard_relay relay;
     uint64_t stop_until_ms; /* BASE_NEVER: the node does not stop. */
 
+    /* The last roll call that it has answered, the mark of that answer, and when it repeats that. */
+    uint64_t roll_call, roll_call_mark, roll_call_at_ms;
+
     /* As a voter: the generation that it has last confirmed, and when that term and all other terms end. */
     struct base_generation followed;
     uint64_t followed_until_ms, others_until_ms;
@@ -90,6 +93,7 @@ struct node_pubsub *node_pubsub_new(struct node_core *node)
         .prng = base_prng_seeded(config->seed * UINT64_C(0xD1342543DE82EF95) +
                                  ((uint64_t)config->id << 32) + config->incarnation)};
     shard_sequencer_clear(&pubsub->sequencer);
+    wire_publisher_set_incarnation(node->publisher, config->incarnation);
     return pubsub;
 }
 
@@ -447,6 +451,37 @@ static bool may_owe_events(const struct node_pubsub *pubsub)
     return false;
 }
 
+/* A node repeats its answer while the call lasts, since it may have been elected meanwhile. */
+static uint64_t roll_call_due_ms(const struct node_pubsub *pubsub)
+{
+    const struct node_core *node = pubsub->node;
+    const uint64_t id = wire_publisher_session(node->publisher)->roll_call;
+    if (id == 0 || events_of(&node->map) == 0 ||
+        !wire_publisher_is_taken(node->publisher, pubsub->roll_call_mark))
+        return BASE_NEVER;
+    return id != pubsub->roll_call ? 0 : pubsub->roll_call_at_ms;
+}
+
+static void roll_call_answer(struct node_pubsub *pubsub)
+{
+    const struct node_core *node = pubsub->node;
+    struct base_builder groups = base_builder_empty(node->allocator);
+    uint8_t id[sizeof(uint64_t)];
+    for (size_t i = 0; i < node->replica_count; i++) {
+        const struct node_replica *replica = node->replicas[i];
+        if (replica->service != NULL && shard_service_answer_roll_call(replica->service))
+            base_put_le32(base_builder_grow(&groups, sizeof(uint32_t)), replica->group);
+    }
+    pubsub->roll_call = wire_publisher_session(node->publisher)->roll_call;
+    pubsub->roll_call_at_ms = node->now_ms + WIRE_RELAY_RENEW_MS;
+    base_put_le64(id, pubsub->roll_call);
+    pubsub->roll_call_mark = wire_publisher_add(
+        node->publisher, (struct wire_published){.kind = WIRE_ROLL_CALL_ANSWERED,
+                                                 .channel = base_bytes_of(id, sizeof(id)),
+                                                 .text = base_builder_bytes(&groups)});
+    base_builder_fini(&groups);
+}
+
 /* ---- The turn ---- */
 
 /* Any write may meet an expired key or be muted, so a node can owe an event or a report without a ticket. */
@@ -458,6 +493,8 @@ static void publisher_turn(struct node_pubsub *pubsub)
     const uint32_t events = events_of(&node->map);
     if (events != 0)
         muted_writes_note(pubsub);
+    if (roll_call_due_ms(pubsub) <= node->now_ms)
+        roll_call_answer(pubsub);
     wire_publisher_bind(node->publisher, events,
                         events != 0 && (may_owe_events(pubsub) ||
                                         wire_publisher_session(node->publisher)->is_down));
@@ -506,6 +543,7 @@ uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
         shard_sequencer_turn(&pubsub->sequencer, node->now_ms);
     if (is_sequencer(pubsub))
         at_ms = base_earlier(at_ms, pubsub->sequencer.due_ms);
+    at_ms = base_earlier(at_ms, roll_call_due_ms(pubsub));
     uint64_t publisher_us = wire_publisher_wake_at_us(node->publisher);
     if (publisher_us != BASE_NEVER)
         at_ms = base_earlier(at_ms, (publisher_us + 999) / 1000);

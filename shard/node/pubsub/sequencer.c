@@ -22,6 +22,7 @@ void shard_sequencer_clear(struct shard_sequencer *sequencer)
     sequencer->stream.allocator = sequencer->tickets.granted.allocator = allocator;
     shard_tickets_fini(&sequencer->tickets);
     base_builder_fini(&sequencer->stream);
+    sequencer->call.id = 0;
     sequencer->due_ms = BASE_NEVER;
 }
 
@@ -244,8 +245,8 @@ static void commits_take(struct shard_sequencer *sequencer, struct base_bytes co
 }
 
 /* False: there is no room for one of its tickets. */
-static bool batch_take(struct shard_sequencer *sequencer, uint64_t session, struct base_bytes batch,
-                       uint64_t now_ms)
+static bool batch_take(struct shard_sequencer *sequencer, struct shard_session *session,
+                       struct base_bytes batch, uint64_t now_ms)
 {
     bool fits = true;
     for (struct wire_published item; wire_published_next(&batch, &item);) {
@@ -254,13 +255,15 @@ static bool batch_take(struct shard_sequencer *sequencer, uint64_t session, stru
         if (item.kind < WIRE_TICKET_ASKED)
             wire_published_append(&sequencer->stream, &item);
         else if (item.kind == WIRE_TICKET_ASKED)
-            fits &= shard_tickets_add(&sequencer->tickets, session, number, item.text);
+            fits &= shard_tickets_add(&sequencer->tickets, session->state.id, number, item.text);
         else if (item.kind == WIRE_LEADER_REPLACED)
             shard_absence_report(sequencer, (uint32_t)number, now_ms);
         else if (item.kind == WIRE_COMMITS_APPLIED)
             commits_take(sequencer, item.text);
+        else if (item.kind == WIRE_ROLL_CALL_ANSWERED)
+            shard_roll_call_take(sequencer, session, number, item.text);
         else if (number != 0)
-            (void)shard_tickets_remove(&sequencer->tickets, session, number);
+            (void)shard_tickets_remove(&sequencer->tickets, session->state.id, number);
     }
     return fits;
 }
@@ -302,15 +305,22 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
     session->state.is_bound = submit->is_bound;
     session->state.doubted = submit->doubted;
     session->state.node = from.node;
+    session->wanted_us = submit->roll_call_us;
     session->address = from;
     session->heard_ms = now_ms;
     shard_absence_end(sequencer, session, submit);
     session->is_known = session->has_news = true;
     lease_renew(sequencer, session, now_ms, until_ms);
-    if (submit->number != session->state.number + 1 || is_busy(sequencer, now_ms))
+    if (submit->number != session->state.number + 1)
         return;
+    if (is_busy(sequencer,
+                now_ms)) { /* A roll call must not give up on a node that is kept waiting. */
+        if (session->state.is_bound && session->answered_call != sequencer->call.id)
+            sequencer->call.began_ms = now_ms;
+        return;
+    }
     session->state.number++;
-    if (!batch_take(sequencer, session->state.id, batch, now_ms))
+    if (!batch_take(sequencer, session, batch, now_ms))
         session_end(sequencer, session);
 }
 
@@ -350,6 +360,8 @@ static void session_answer(struct shard_sequencer *sequencer, struct shard_sessi
     answer.after = session->sent - session->state.origin;
     answer.position = session->seen - session->state.origin;
     answer.spread = session->state.spread;
+    answer.roll_call = session->state.node != 0 ? sequencer->call.id : 0;
+    answer.roll_call_us = session->served_us;
     if (listener != NULL && listener->lease_until_ms > session->heard_ms)
         answer.lease_ms = (uint32_t)(listener->lease_until_ms - session->heard_ms);
     for (size_t i = 0; i < sequencer->tickets.count; i++) {
@@ -385,6 +397,7 @@ void shard_sequencer_turn(struct shard_sequencer *sequencer, uint64_t now_ms)
 {
     size_t work = SHARD_RELAY_FILTER_WORK;
     sequencer->due_ms = sessions_expire(sequencer, now_ms);
+    sequencer->due_ms = base_earlier(sequencer->due_ms, shard_roll_call_turn(sequencer, now_ms));
     shard_tickets_grant(&sequencer->tickets, ticket_granted, sequencer);
     uint64_t old_end_ms = old_leases_end_ms(sequencer);
     for (size_t i = 0; i < sequencer->count; i++) {

@@ -37,10 +37,20 @@ struct shard_session {
         is_known; /* It has spoken to this node. Until then it may have a lease of the one before. */
     bool has_news;
     uint64_t heard_ms;
-    uint64_t progress_ms; /* When it last confirmed messages, or had none to confirm. */
-    uint64_t sent;        /* The stream's position up to which it was sent its messages, */
-    uint64_t seen;        /* and the one up to which it wants no further ones. */
-    size_t listener_at;   /* Where the relay probably has its topics. */
+    uint64_t progress_ms;   /* When it last confirmed messages, or had none to confirm. */
+    uint64_t sent;          /* The stream's position up to which it was sent its messages, */
+    uint64_t seen;          /* and the one up to which it wants no further ones. */
+    size_t listener_at;     /* Where the relay probably has its topics. */
+    uint64_t answered_call; /* The last roll call that a node has answered. */
+    /* A router's Submit.roll_call_us: the last one, the one when the last call began, and when the last complete one did. */
+    uint64_t wanted_us, called_us, served_us;
+};
+
+struct shard_roll_call {
+    uint64_t id; /* 0: none is under way. */
+    uint64_t began_ms;
+    /* The ids of the shards whose leaders have answered, at their places in the map. The map may change meanwhile. */
+    uint32_t led[CLUSTER_GROUPS_MAX];
 };
 
 /* A node that is cut off goes on serving, and may die with the knowledge of what it has lost. So the sequencer reports a
@@ -66,6 +76,7 @@ struct shard_sequencer {
     uint32_t keyspace_events; /* The setting that the nodes must have. */
     struct shard_absence absences[CLUSTER_MAP_NODES_MAX];
     size_t absence_count;
+    struct shard_roll_call call; /* The next sequencer begins one of its own. */
     struct shard_tickets tickets;
     struct base_builder stream;
     uint64_t first;  /* The position of the stream's first byte. */
@@ -95,11 +106,20 @@ void shard_sequencer_follow_map(struct shard_sequencer *sequencer, uint32_t keys
                                 uint64_t now_ms);
 /* The session has been removed. */
 void shard_absence_begin(struct shard_sequencer *sequencer, const struct shard_session *ended);
+bool shard_absence_lasts(struct shard_sequencer *sequencer, uint32_t node);
 /* Reports a loss if the node is absent. */
 void shard_absence_report(struct shard_sequencer *sequencer, uint32_t node, uint64_t now_ms);
 /* The session has just sent this SUBMIT. */
 void shard_absence_end(struct shard_sequencer *sequencer, const struct shard_session *session,
                        const Torc__Wire__Submit *submit);
+
+/* ---- roll_call.c ---- */
+
+/* Takes a WIRE_ROLL_CALL_ANSWERED. */
+void shard_roll_call_take(struct shard_sequencer *sequencer, struct shard_session *session,
+                          uint64_t id, struct base_bytes groups);
+/* Begins and ends calls, and reports a loss if one takes too long. Returns when its next turn is due. */
+uint64_t shard_roll_call_turn(struct shard_sequencer *sequencer, uint64_t now_ms);
 
 /* ---- sequencer_state.c ---- */
 

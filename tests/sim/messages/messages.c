@@ -63,13 +63,14 @@ struct sim_messages {
     enum { SETTING, RUNNING, STOPPED, READING, ENDED } stage;
     const char
         *setting;   /* The value of notify-keyspace-events that is to be set. NULL: it is set. */
-    struct outage { /* No message of one type reaches or leaves one process. */
-        uint32_t place;
+    struct outage { /* No message of one type reaches or leaves these processes. */
+        uint32_t place, other_place;
         uint8_t type;
         uint64_t until_us;
     } outage;
     uint64_t delay_us;      /* For the writes that the second router sends now. */
     bool has_quiet_routers; /* No router publishes. */
+    bool toggles_events;    /* Subscribers often begin and end their subscriptions of events. */
     bool reloads;           /* The first publisher is to read all hot keys. */
 };
 
@@ -460,8 +461,8 @@ static void topic_ask(struct sim *sim, struct probe *probe, enum record_topic to
     for (size_t i = 0; i < connection->subscriptions.count; i++) {
         struct record_subscription *at = &connection->subscriptions.list[i];
         if (at->topic == topic && !at->has_ended)
-            *at = (struct record_subscription){topic, at->confirmed, true, connection->horizon,
-                                               ++sim->tick};
+            *at = (struct record_subscription){
+                topic, at->confirmed, true, connection->horizon, ++sim->tick, false /* is_left */};
     }
     ask(sim, probe, (struct asked){ends ? ROLE_UNSUBSCRIBE : ROLE_SUBSCRIBE, topic},
         "%s%sSUBSCRIBE %s",
@@ -494,7 +495,8 @@ static void subscriber_ask(struct sim *sim, struct probe *probe, bool is_lasting
         topic_ask(sim, probe, (enum record_topic)LEASE_CHANNEL);
     if (probe->asked_count > 0 || is_lasting || !sim_chance(sim, 150))
         return;
-    enum record_topic topic = 1 + draw(sim, count - 1);
+    enum record_topic topic =
+        sim->messages->toggles_events ? RECORD_EVENTS : 1 + draw(sim, count - 1);
     if ((probe->topics >> topic & 1) != 0 || __builtin_popcount(probe->topics) < 3)
         topic_ask(sim, probe, topic);
 }
@@ -555,8 +557,10 @@ static void subscription_end(struct record_connection *connection, enum record_t
 {
     for (size_t i = 0; i < connection->subscriptions.count; i++) {
         struct record_subscription *at = &connection->subscriptions.list[i];
-        if (at->topic == topic)
+        if (at->topic == topic) {
             at->horizon = at->unsubscribed;
+            at->is_left = true;
+        }
     }
 }
 
@@ -710,7 +714,8 @@ bool messages_drop(const struct sim *sim, const struct sim_head *head, uint8_t t
         return false;
     const struct outage *outage = &sim->messages->outage;
     return sim->now_us < outage->until_us && type == outage->type &&
-           (head->from == outage->place || head->to == outage->place);
+           (head->from == outage->place || head->to == outage->place ||
+            head->from == outage->other_place || head->to == outage->other_place);
 }
 
 uint64_t messages_delay_us(const struct sim *sim, const struct sim_head *head,
@@ -734,7 +739,7 @@ uint64_t messages_delay_us(const struct sim *sim, const struct sim_head *head,
 static void outage_begin(struct sim *sim, enum wire_type type, uint64_t us)
 {
     uint32_t place = sim_chance(sim, 500) ? SIM_NODES_MAX + 1 : fault_any_host(sim)->index;
-    sim->messages->outage = (struct outage){place, (uint8_t)type, sim->now_us + us};
+    sim->messages->outage = (struct outage){place, place, (uint8_t)type, sim->now_us + us};
     fault_quiet(sim, sim->now_us + us);
 }
 
@@ -769,6 +774,17 @@ static void publisher_die_unheard(struct sim *sim)
         sim_router_kill(sim, &sim->routers[outage->place - SIM_NODES_MAX]);
     else
         (void)fault_crash(sim, &sim->hosts[outage->place], false /* power */);
+}
+
+/* A router and a node lose the sequencer, and go on with their writes. Subscribers of the other router come and go. */
+static void writers_stay_unheard(struct sim *sim)
+{
+    enum { OUTAGE_US = 9000000 };
+    sim->messages->outage = (struct outage){SIM_NODES_MAX + 1, fault_any_host(sim)->index,
+                                            WIRE_TYPE_RELAY, sim->now_us + OUTAGE_US};
+    sim->messages->toggles_events = true;
+    fault_quiet(sim, sim->now_us + OUTAGE_US);
+    sim_run_until(sim, sim->now_us + OUTAGE_US);
 }
 
 /* A router dies while its commits are on their way. They arrive when the subscribers are back, and the keys have been read.
@@ -847,6 +863,8 @@ void messages_stop(struct sim *sim)
         sim_run_until(sim, sim->now_us + sim->messages->step_us);
     if (has_outages(sim) && sim->options.seed % 8 == 1)
         publisher_die_unheard(sim);
+    if (has_outages(sim) && sim->options.has_events && sim->options.seed % 8 == 3)
+        writers_stay_unheard(sim);
     if (has_outages(sim) && sim->options.seed % 8 == 5)
         commits_outlive_router(sim);
     sim->messages->stage = STOPPED;

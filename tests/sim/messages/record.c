@@ -343,6 +343,12 @@ static bool subscription_check(const struct look *look,
                      "subscriber %u of %s on router %u has missed %s, and has got later messages",
                      look->number, record_topic_name(subscription->topic),
                      look->connection->router + 1, name_of(record, i).text);
+        if (subscription->is_left && commit->replied != 0 &&
+            commit->replied < subscription->unsubscribed)
+            sim_fail(look->sim, "pubsub",
+                     "subscriber %u of %s on router %u has missed %s, and could unsubscribe",
+                     look->number, record_topic_name(subscription->topic),
+                     look->connection->router + 1, name_of(record, i).text);
         if (lasts && is_late)
             sim_fail(look->sim, "pubsub",
                      "subscriber %u of %s on router %u has missed %s, and is still connected",

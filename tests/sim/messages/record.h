@@ -85,6 +85,7 @@ struct record_subscription {
     /* The connection's horizon when the client asked to unsubscribe. After the reply it is `unsubscribed`. */
     uint64_t horizon;
     uint64_t unsubscribed; /* When the client asked. */
+    bool is_left;          /* It has got the reply. */
 };
 
 struct record_delivery {

@@ -46,6 +46,7 @@ torc_unit_test(
         ("leader/witness_test", "//tests/unit/router:two_routers"),
         ("node/pubsub/absences_test", "//tests/lib:counting"),
         ("node/pubsub/pubsub_test", "//tests/unit/router:two_routers"),
+        ("node/pubsub/roll_call_test", "//tests/unit/router:two_routers"),
         ("node/pubsub/sequencer_test", "//tests/unit/router:with_relays"),
         ("node/pubsub/tickets_test", "//tests/lib:counting"),
     ]

@@ -186,24 +186,6 @@ Test(wire_publisher, a_burst_loses_nothing)
     cr_assert_eq(wire_publisher_session(publisher)->lost_count, 0);
 }
 
-/* Commits are listed once for each sender and tag, with the lowest number, and at most every 100 ms. */
-Test(wire_publisher, applied_commits_share_an_item)
-{
-    const uint64_t tagged = (uint64_t)WIRE_OWES_EVENTS << WIRE_OWED_TAG_SHIFT;
-    const struct wire_client_id sender = {3, 4};
-    for (uint64_t i = 0; i < 1000; i++)
-        wire_publisher_note_commit(publisher, sender, tagged | (2000 - i));
-    cr_assert_not(wire_publisher_is_drained(publisher));
-    cr_assert_str_eq(await_batch(SESSION, 0), "6");
-    cr_assert_eq(base_get_le64(sent.payload.data - sizeof(uint64_t)), tagged | 1001);
-    answer(SESSION, 1);
-    cr_assert(wire_publisher_is_drained(publisher));
-    const uint64_t first_us = now_us;
-    wire_publisher_note_commit(publisher, sender, tagged | 2001);
-    cr_assert_str_eq(await_batch(SESSION, 1), "6");
-    cr_assert_eq(now_us - first_us, 100 * 1000);
-}
-
 Test(wire_publisher, a_tag_names_the_session_only_while_that_has_the_ticket)
 {
     uint64_t ticket = ask();

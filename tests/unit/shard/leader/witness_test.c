@@ -3,6 +3,7 @@
 
 #include <criterion/criterion.h>
 
+#include "shard/machine/format/keys.h"
 #include "tests/lib/trio_txn.h"
 #include "tests/unit/router/two_routers.h"
 
@@ -74,16 +75,70 @@ Test(shard_witness, so_does_one_that_its_router_has_given_up)
     cr_assert(listener->is_closed[1]);
 }
 
-/* The sequencer hears only its own node. */
-Test(shard_witness, a_follower_reports_for_a_leader_that_is_not_heard)
+/* Both other nodes die before the sequencer hears them. They have applied the commit. */
+Test(shard_witness, the_report_outlives_a_crash_of_the_majority)
 {
+    const uint32_t sequencer = trio_leader(two_trio, 0);
     commit_begin(SET_AND_PUBLISH);
     writer->is_stopped = true;
     reconnect(0);
     trio_lose(two_trio, WIRE_TYPE_RELAY);
     commit_end();
-    cr_assert_eq(trio_leader(two_trio, trio_group_of(two_trio, "k")), leader);
+    cr_assert_not(listener->is_closed[1]);
+    for (uint32_t node = 1; node <= 3; node++) {
+        if (node != sequencer)
+            trio_kill(two_trio, node);
+    }
+    trio_lose(two_trio, 0 /* nothing */);
+    for (uint32_t node = 1; node <= 3; node++) {
+        if (node != sequencer)
+            trio_start(two_trio, node);
+    }
+    two_run(3000);
     cr_assert(listener->is_closed[1]);
+    cr_assert_eq(
+        wire_publisher_session(router_relay_publisher(listener->router->relay))->settled_us, 0,
+        "the router has kept its session");
+}
+
+/* The shard's report may be held up too, so a success could pass the closing of the subscribers. */
+Test(shard_witness, a_late_commit_without_a_sequencer_is_unknown)
+{
+    commit_begin(SET_AND_PUBLISH);
+    writer->loses_relayed = true;
+    two_run(2000);
+    commit_end();
+    cr_assert(strstr(two_await(writer, 0), "-UNKNOWN the leader of shard 0"));
+}
+
+static size_t listed_count(void)
+{
+    uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
+    struct base_bytes key, value;
+    size_t count = 0;
+    shard_key_letter_write(first, end, trio_group_of(two_trio, "k"), SHARD_OWED_LETTER);
+    struct store_iterator *rows =
+        store_kv_iterate(trio_kv(two_trio, leader), NULL, base_bytes_of(first, sizeof(first)),
+                         base_bytes_of(end, sizeof(end)));
+    while (store_iterator_next(rows, &key, &value) == TORC_OK)
+        count++;
+    store_iterator_free(rows);
+    return count;
+}
+
+/* A sender has at most one row in the sealed part, and one in the open part. */
+Test(shard_witness, the_list_is_dropped_when_the_sequencer_has_it)
+{
+    trio_lose(two_trio, WIRE_TYPE_RELAY);
+    for (int i = 0; i < 20; i++) {
+        cr_assert_str_eq(two_ask(writer, 0, SET_AND_PUBLISH), "$-1\r\n");
+        two_run(20);
+    }
+    cr_assert_eq(listed_count(), 2);
+    trio_lose(two_trio, 0 /* nothing */);
+    two_run(1500);
+    cr_assert_eq(listed_count(), 0);
+    cr_assert_not(listener->is_closed[0]);
 }
 
 /* The router has no sequencer, so its write has no ticket. */

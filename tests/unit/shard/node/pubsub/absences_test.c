@@ -16,6 +16,7 @@ static struct cluster_map map;
 static struct shard_relay relay;
 static struct shard_sequencer sequencer;
 static uint64_t now_ms, counted;
+static bool times_roll_calls; /* Otherwise they never take too long. */
 
 static void drop(void *, struct shard_publisher_address, const Torc__Wire__Relay *,
                  struct base_bytes)
@@ -46,6 +47,8 @@ TestSuite(absences, .init = begin, .fini = end);
 static bool has_reported(void)
 {
     uint64_t before = counted;
+    if (!times_roll_calls)
+        sequencer.call.began_ms = now_ms;
     shard_sequencer_turn(&sequencer, now_ms);
     counted = sequencer.first + sequencer.stream.size;
     return counted > before;
@@ -79,6 +82,18 @@ Test(absences, a_silent_node_is_reported_again_when_it_returns)
     cr_assert_not(reports_after(60000));
     cr_assert(reports_for_submit(2, EVENTS, true));
     cr_assert_not(reports_for_submit(2, EVENTS, true));
+}
+
+/* Nobody else has answered for its shard, so it may still serve. */
+Test(absences, a_shard_without_a_leader_that_is_heard_is_reported_again_and_again)
+{
+    times_roll_calls = true;
+    cr_assert_not(reports_for_submit(1, EVENTS, true));
+    cr_assert(reports_after(WIRE_SESSION_SILENT_MS));
+    for (int i = 0; i < 3; i++) {
+        cr_assert_not(reports_after(4999));
+        cr_assert(reports_after(1));
+    }
 }
 
 Test(absences, or_when_it_has_no_keys_any_more)

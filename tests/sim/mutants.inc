@@ -441,7 +441,7 @@
 {"TICKET_NOT_AWAITED", "pubsub", IN_CI, "--messages"},
 {"TICKET_LOSS_UNTOLD", "pubsub", IN_LONG, "--messages --seed 18"},
 {"LATE_COMMIT_UNTOLD", "pubsub", IN_LONG, "--messages --seed 93"},
-{"ROLL_CALL_SKIPPED", "pubsub", IN_LONG, "--messages --seed 3"},
+{"ROLL_CALL_SKIPPED", "pubsub", IN_LONG, "--messages --seed 51"},
 {"MESSAGE_NOT_AWAITED", "pubsub", IN_LONG, "--messages --seed 7"},
 {"MESSAGE_GAP_IGNORED", "pubsub", IN_LONG, "--messages --seed 17"},
 {"SUBSCRIBER_OUTLIVES_SESSION", "pubsub", IN_LONG, "--messages --faults routers,long_pauses --seed 22"},

@@ -776,12 +776,14 @@ static void publisher_die_unheard(struct sim *sim)
         (void)fault_crash(sim, &sim->hosts[outage->place], false /* power */);
 }
 
-/* A router and a node lose the sequencer, and go on with their writes. Subscribers of the other router come and go. */
+/* A router and a shard's leader lose the sequencer, and go on with their writes. Subscribers of the other router come and go. */
 static void writers_stay_unheard(struct sim *sim)
 {
     enum { OUTAGE_US = 9000000 };
-    sim->messages->outage = (struct outage){SIM_NODES_MAX + 1, fault_any_host(sim)->index,
-                                            WIRE_TYPE_RELAY, sim->now_us + OUTAGE_US};
+    const struct sim_host *leader = host_leader(sim, 1 /* group */);
+    sim->messages->outage =
+        (struct outage){SIM_NODES_MAX + 1, (leader != NULL ? leader : fault_any_host(sim))->index,
+                        WIRE_TYPE_RELAY, sim->now_us + OUTAGE_US};
     sim->messages->toggles_events = true;
     fault_quiet(sim, sim->now_us + OUTAGE_US);
     sim_run_until(sim, sim->now_us + OUTAGE_US);

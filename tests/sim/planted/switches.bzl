@@ -149,6 +149,7 @@ FILES_WITH_SWITCHES = [
     "shard/node/pace/pace.c",
     "shard/node/pubsub/pubsub.c",
     "shard/node/pubsub/relay_counts.c",
+    "shard/node/pubsub/roll_call.c",
     "shard/node/pubsub/sequencer.c",
     "shard/node/receive.c",
     "shard/node/recover/force.c",

@@ -65,10 +65,11 @@ static bool publishes(const struct router_command *command)
     return (command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0;
 }
 
+/* A router that drains delivers no messages, so its subscribers must stay until it closes them. */
 static bool has_caught_up(const struct router *router, enum wire_catch_up kind, uint64_t mark)
 {
-    return session_of(router)->caught_up[kind] >= mark || !session_of(router)->is_open ||
-           router->draining;
+    return !router->draining &&
+           (session_of(router)->caught_up[kind] >= mark || !session_of(router)->is_open);
 }
 
 static bool any_has_caught_up(const struct router *router)
@@ -148,8 +149,8 @@ bool router_pubsub_intercepts(struct router *router, struct router_connection *c
         return true;
     }
     connection->wait = wait_of(router, connection, command);
-    bool fails = publishes(command) ? router_relay_cannot_publish(router->relay)
-                                    : subscribes(command) && session_of(router)->is_down;
+    bool fails =
+        (publishes(command) || subscribes(command)) && router_relay_cannot_publish(router->relay);
     if (connection->wait == ROUTER_WAIT_NOTHING && !fails)
         return false;
     *ret_begun = connection->wait != ROUTER_WAIT_NOTHING

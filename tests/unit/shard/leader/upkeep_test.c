@@ -61,6 +61,7 @@ static void begin(struct keeper *keeper)
                                            .birth = &keeper->birth,
                                            .map = &keeper->map,
                                            .machine = keeper->fixture.machine};
+    keeper->upkeep.witness.machine = keeper->fixture.machine;
     keeper->upkeep.remover = (struct shard_remover){.allocator = keeper->fixture.allocator,
                                                     .machine = keeper->fixture.machine,
                                                     .request_size_max = 1 << 20};

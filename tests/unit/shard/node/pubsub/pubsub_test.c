@@ -45,6 +45,20 @@ Test(node_pubsub, a_rolling_restart_closes_no_subscriber)
     cr_assert_not(listener->is_closed[0]);
 }
 
+/* The router drops the message, so its subscriber must not get away. */
+Test(node_pubsub, a_router_that_drains_confirms_no_unsubscribe)
+{
+    listener->loses_relayed = true;
+    cr_assert_str_eq(two_ask(publisher, 0, "PUBLISH c x"), ":1\r\n");
+    two_send(listener, 0, "UNSUBSCRIBE c");
+    two_run(10);
+    router_drain(listener->router, 1000 /* ms */);
+    listener->loses_relayed = false;
+    two_run(600);
+    cr_assert_str_empty(listener->outputs[0]);
+    cr_assert(router_drained(listener->router));
+}
+
 /* A quick message looks like a short pause. */
 Test(node_pubsub, a_small_gap_of_the_clock_does_not_cost_the_state)
 {

@@ -1,15 +1,17 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# Texts as values, and arrays. It does no I/O, so the simulator links it too.
+# Texts as values, failures, and arrays. It does no I/O, so the simulator links it too.
 cc_library(
     name = "text",
     srcs = [
         "command.c",
+        "error.c",
         "text.c",
     ],
     hdrs = [
         "array.h",
         "command.h",
+        "error.h",
         "text.h",
     ],
     visibility = ["//admin:__subpackages__"],
@@ -33,6 +35,7 @@ cc_library(
         ["*.c"],
         exclude = [
             "command.c",
+            "error.c",
             "text.c",
         ],
     ),
@@ -42,6 +45,7 @@ cc_library(
             "array.h",
             "command.h",
             "directory.h",
+            "error.h",
             "text.h",
         ],
     ),

@@ -26,14 +26,14 @@ struct admin_text admin_quoted(struct base_bytes bytes, size_t size_max)
 /* ---- Errors ---- */
 
 const char *admin_program = "torc-admin";
-static char said[ADMIN_SAID_SIZE];
+static struct admin_text said;
 
 static void say(const char *format, va_list arguments)
 {
     char *text;
     const int size = vasprintf(&text, format, arguments);
     TORC_ASSERT(size >= 0);
-    ADMIN_STORE(said, "%s", text);
+    said = admin_text("%s", text);
     fflush(stdout);
     fprintf(stderr, "%s%s: %s\n", base_log_journal_prefix(STDERR_FILENO, LOG_ERR), admin_program,
             text);
@@ -42,7 +42,7 @@ static void say(const char *format, va_list arguments)
 
 const char *admin_said(void)
 {
-    return said;
+    return said.text;
 }
 
 int admin_fail(const char *format, ...)

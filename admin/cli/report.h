@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "admin/cli/command.h"
+#include "admin/cli/error.h"
 
 /* Returns bytes as the value of a field in a log line, cut to less than `size_max` bytes. */
 struct admin_text admin_quoted(struct base_bytes bytes, size_t size_max);
@@ -34,7 +35,6 @@ void admin_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
  * the cluster needs that level for `purpose`. Call it before the command changes anything. */
 int admin_level_require(uint32_t level, uint32_t needed, const char *purpose);
 
-enum { ADMIN_SAID_SIZE = 4096 };
 /* Returns the TEXT of the last call of these functions, cut if it was too long, or "" before the
  * first call. */
 const char *admin_said(void);

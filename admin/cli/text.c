@@ -31,16 +31,17 @@ void admin_append(char *field, size_t field_size, const char *format, ...)
     ADMIN_FORMAT_SIZED(field + used, field_size - used, format);
 }
 
-bool admin_fail_into(char *failure, size_t failure_size, const char *format, ...)
-{
-    ADMIN_FORMAT_SIZED(failure, failure_size, format);
-    return false;
-}
-
 struct admin_text admin_path(const char *dir, const char *name)
 {
     return strlen(dir) + 1 + strlen(name) < ADMIN_TEXT_SIZE ? admin_text("%s/%s", dir, name)
                                                             : admin_text("");
+}
+
+const char *admin_long_text(struct base_builder *lines)
+{
+    *base_builder_grow(lines, 1) = '\0';
+    lines->size--;
+    return (const char *)lines->data;
 }
 
 struct admin_text admin_text_of(struct base_bytes bytes)

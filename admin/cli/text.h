@@ -17,7 +17,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "lib/base/bytes.h"
+#include "lib/base/builder.h"
 
 enum { ADMIN_TEXT_SIZE = 4096 }; /* Holds any path, too. */
 
@@ -38,19 +38,6 @@ void admin_append(char *field, size_t field_size, const char *format, ...)
 #define ADMIN_STORE(array, ...)  admin_store(array, ADMIN_ARRAY_SIZE(array), __VA_ARGS__)
 #define ADMIN_APPEND(array, ...) admin_append(array, ADMIN_ARRAY_SIZE(array), __VA_ARGS__)
 #define ADMIN_ARRAY_SIZE(array)  _Generic(&(array), char(*)[] : sizeof(array))
-/* Store why a function fails, for its caller to show, and return false: `return ADMIN_FAIL_INTO(plan->failure, ...)`. */
-bool admin_fail_into(char *failure, size_t failure_size, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-#define ADMIN_FAIL_INTO(array, ...) admin_fail_into(array, ADMIN_ARRAY_SIZE(array), __VA_ARGS__)
-/* The same for a function that returns a code: `return ADMIN_FAIL_AS(TORC_IO, reader->failure, ...)`. */
-#define ADMIN_FAIL_AS(code, array, ...) (ADMIN_STORE(array, __VA_ARGS__), (code))
-/* Keeps the first failure, since later ones mostly follow from it. */
-#define ADMIN_FAIL_FIRST(array, ...)                                                               \
-    ((void)((array)[0] == '\0' && ADMIN_FAIL_INTO(array, __VA_ARGS__)))
-/* The same for a struct with a code in `outcome` and a text in `failure`. */
-#define ADMIN_FAIL_FIRST_AS(code, result, ...)                                                     \
-    ((void)((result).failure[0] == '\0' &&                                                         \
-            ((result).outcome = (code), ADMIN_FAIL_INTO((result).failure, __VA_ARGS__))))
 /* Takes the reason from a function that fails into a buffer, as those of lib/ do. Like errno, it must be used at once:
  * `if (net_key_file_read(path, admin_why, &pair) != TORC_OK) return admin_fail("%s", admin_why);` */
 extern thread_local char admin_why[ADMIN_TEXT_SIZE];
@@ -69,6 +56,9 @@ void admin_store_printable(char *field, size_t field_size, const char *text);
 
 /* Returns "DIR/NAME", or the empty text if that is too long: a path that was cut off might name another file. */
 struct admin_text admin_path(const char *dir, const char *name);
+
+/* A text with a line for each node may outgrow the struct, so a builder takes it. Returns that as a string, until it changes. */
+const char *admin_long_text(struct base_builder *lines);
 
 /* Returns the bytes up to the first zero. */
 struct admin_text admin_text_of(struct base_bytes bytes);

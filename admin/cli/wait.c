@@ -69,13 +69,13 @@ bool admin_wait_next(struct admin_wait *wait)
 
 void admin_wait_say(struct admin_wait *wait, const char *format, ...)
 {
-    char line[ADMIN_SAID_SIZE];
-    ADMIN_FORMAT(line, format);
-    const uint64_t now_ms = admin_now_ms(), hash = base_hash(base_bytes_of(line, strlen(line)));
+    struct admin_text line;
+    ADMIN_FORMAT(line.text, format);
+    const uint64_t now_ms = admin_now_ms(), hash = base_hash(base_bytes_text(line.text));
     bool reminds = wait->reminder_ms != 0 && now_ms - wait->said_ms >= wait->reminder_ms;
     if (now_ms - wait->began_ms < wait->quiet_ms || (hash == wait->said_hash && !reminds))
         return;
-    fprintf(stderr, "%s\n", line);
+    fprintf(stderr, "%s\n", line.text);
     wait->said_ms = now_ms;
     wait->said_hash = hash;
 }

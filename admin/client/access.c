@@ -196,7 +196,7 @@ struct admin_outcome admin_access_send(const struct cluster_map *map, struct adm
     do {
         if (!admin_access_read(map, &record)) {
             outcome = (struct admin_outcome){.status = TORC_TIMEOUT};
-            ADMIN_STORE(outcome.text, "%s", ADMIN_ACCESS_UNREAD);
+            outcome.why = admin_text("%s", ADMIN_ACCESS_UNREAD);
             break;
         }
         edit.version = record.version;

@@ -97,6 +97,6 @@ void admin_ask_each(const struct wire_id *cluster, size_t count,
                     void (*ask)(struct admin_caller *caller, size_t index, void *context),
                     void *context);
 
-enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 2048 };
+enum { ADMIN_PLACE_TIMEOUT_MS = 15000 };
 
 #endif /* TORC_ADMIN_CLIENT_CALL_H */

@@ -22,10 +22,9 @@ struct admin_change {
 
 struct admin_outcome {
     enum torc_status status;
-    bool has_answer;  /* The status is a node's word. */
-    bool is_repeated; /* A try before the last one may have made the change. */
-    char text
-        [ADMIN_PLACE_TEXT_SIZE]; /* Unless TORC_OK: the reason for people, without a full stop. */
+    bool has_answer;       /* The status is a node's word. */
+    bool is_repeated;      /* A try before the last one may have made the change. */
+    struct admin_text why; /* Unless TORC_OK: the reason for people, without a full stop. */
 };
 
 /*

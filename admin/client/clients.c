@@ -185,10 +185,10 @@ json_t *admin_clients_json(const struct admin_status *status, const struct admin
                       "by_router", list);
 }
 
-static void time_add(char text[ADMIN_CLIENTS_TEXT_SIZE], const char *before, double us)
+static void time_add(struct admin_text *text, const char *before, double us)
 {
-    admin_append(text, ADMIN_CLIENTS_TEXT_SIZE, "%s %.*f %s", before, us < 1e4 || us >= 1e6,
-                 us < 1e6 ? us / 1e3 : us / 1e6, us < 1e6 ? "ms" : "s");
+    admin_text_add(text, "%s %.*f %s", before, us < 1e4 || us >= 1e6,
+                   us < 1e6 ? us / 1e3 : us / 1e6, us < 1e6 ? "ms" : "s");
 }
 
 struct admin_text admin_clients_text(const struct admin_status *status,
@@ -196,7 +196,6 @@ struct admin_text admin_clients_text(const struct admin_status *status,
                                      enum admin_client_kind kind)
 {
     struct admin_text text = {""};
-    enum { SIZE = ADMIN_CLIENTS_TEXT_SIZE };
     const struct admin_client_sum sum = recent_sum(status, routers, kind);
     const struct monitor_client_counts *counts = &sum.counts;
     size_t named = 0;
@@ -205,8 +204,8 @@ struct admin_text admin_clients_text(const struct admin_status *status,
     if (kind == ADMIN_CLIENTS_OF_LIBTORC) /* The row of the routers has their rate. */
         admin_text_add(&text, "%s calls/s; ", admin_count(rounded(sum.commands_per_s)).text);
     if (times_count(&counts->times) > 0) {
-        time_add(text.text, "mean", mean_us(&counts->times));
-        time_add(text.text, ", p99", p99_us(&counts->times));
+        time_add(&text, "mean", mean_us(&counts->times));
+        time_add(&text, ", p99", p99_us(&counts->times));
         admin_text_add(&text, "; ");
     }
     for (size_t i = 0; i < MONITOR_ERROR_COUNT; i++) {

@@ -40,7 +40,6 @@ void admin_client_times_json_add(json_t *object, const struct monitor_histogram 
 /* Returns the object that ADMIN_CLIENTS_JSON_HELP describes. */
 json_t *admin_clients_json(const struct admin_status *status, const struct admin_routers *routers);
 
-enum { ADMIN_CLIENTS_TEXT_SIZE = 512 };
 /* Returns such as "mean 1.2 ms, p99 9.4 ms; 3 TIMEOUT in the last 15 s". Empty: no client of this
  * kind has sent a command lately. */
 struct admin_text admin_clients_text(const struct admin_status *status,

@@ -121,11 +121,11 @@ void admin_figures_make(const struct admin_ring_usage *usage, const struct clust
     }
     vnodes_add(usage, map, ret_figures);
     ratios_add(map, ret_figures);
-    ADMIN_STORE(ret_figures->missing, "%s",
-                usage->vnode_count != admin_map_vnode_count(map)
-                    ? "no node with the cluster map answers"
-                : usage->why_no_bytes[0] != '\0' ? usage->why_no_bytes
-                                                 : usage->why_no_load);
+    ret_figures->missing =
+        admin_text("%s", usage->vnode_count != admin_map_vnode_count(map)
+                             ? "no node with the cluster map answers"
+                         : usage->why_no_bytes.text[0] != '\0' ? usage->why_no_bytes.text
+                                                               : usage->why_no_load.text);
 }
 
 void admin_figures_ask(const struct admin_status *status, const struct cluster_map *map,

@@ -29,7 +29,7 @@ struct admin_figures {
     size_t vnode_count, shard_count;
     struct ring_usage total;
     bool knows_any;
-    char missing[ADMIN_USAGE_TEXT_SIZE]; /* Why a figure is unknown. Empty: all are known. */
+    struct admin_text missing; /* Why a figure is unknown. Empty: all are known. */
 };
 
 /* `usage` may be all zero. The caller frees the result. */

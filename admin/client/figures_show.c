@@ -124,9 +124,9 @@ void admin_figures_print_top(const struct admin_figures *figures, const char *ti
 
 void admin_figures_print_missing(const struct admin_figures *figures, FILE *out)
 {
-    if (figures->missing[0] != '\0')
+    if (figures->missing.text[0] != '\0')
         fprintf(out, "\n%s: %s\n",
                 figures->knows_any ? "some sizes or loads are not known"
                                    : "sizes and loads are not known",
-                figures->missing);
+                figures->missing.text);
 }

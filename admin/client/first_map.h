@@ -4,6 +4,7 @@
 #ifndef TORC_ADMIN_CLIENT_FIRST_MAP_H
 #define TORC_ADMIN_CLIENT_FIRST_MAP_H
 
+#include "admin/cli/text.h"
 #include "admin/client/call.h"
 #include "admin/client/map.h"
 #include "lib/base/builder.h"
@@ -43,7 +44,7 @@ struct admin_renewal_answer {
     uint32_t node;
     struct wire_id storage;
     enum torc_status finding; /* TORC_OK: no client ever wrote to the node's groups. */
-    char text[256];
+    struct admin_text why;
     uint32_t group;
     enum admin_renewal_state state;
     uint64_t token, birth, made_ms;

@@ -11,11 +11,7 @@
 #include "admin/client/status.h"
 #include "lib/wire/indexes.h"
 
-enum {
-    ADMIN_INDEX_FILLED = 1000,
-    ADMIN_PREFIX_TEXT_SIZE = 4 * WIRE_INDEX_PREFIX_MAX + 1,
-    ADMIN_INDEX_TEXT_SIZE = ADMIN_PREFIX_TEXT_SIZE + 48,
-};
+enum { ADMIN_INDEX_FILLED = 1000 };
 
 /* For --help. */
 #define ADMIN_INDEXES_JSON_HELP                                                                    \

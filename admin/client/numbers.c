@@ -2,11 +2,12 @@
 
 #include <string.h>
 
+#include "admin/cli/array.h"
 #include "admin/cli/text.h"
 #include "admin/cli/wait.h"
 #include "admin/client/messages.h"
 
-enum { ASK_MS = 2000, PAUSE_MS = 50, QUIET_MS = 5000, FAILURE_SIZE = 160 };
+enum { ASK_MS = 2000, PAUSE_MS = 50, QUIET_MS = 5000 };
 
 /* ---- Choosing ---- */
 
@@ -61,13 +62,13 @@ void admin_numbers_choose(struct admin_discovery *discovery, const struct cluste
 struct giving {
     const struct cluster_map_node *const *nodes;
     uint64_t deadline_ms;
-    char failures[CLUSTER_MAP_NODES_MAX][FAILURE_SIZE]; /* "": the node runs with its number. */
+    struct admin_error *failures; /* "": the node runs with its number. */
 };
 
 /* Asks once. Returns false if another try may help. The node accepts the number before it has stored it.
  * Only its next start answers under that number. */
 static bool try_to_give(struct admin_caller *caller, const struct cluster_map_node *node,
-                        char ret_failure[FAILURE_SIZE])
+                        struct admin_error *failure)
 {
     struct wire_id storage = node->storage;
     Torc__Wire__GiveNumber give = TORC__WIRE__GIVE_NUMBER__INIT;
@@ -80,16 +81,16 @@ static bool try_to_give(struct admin_caller *caller, const struct cluster_map_no
     struct wire_envelope answer;
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
     if (status != TORC_OK) {
-        admin_store(ret_failure, FAILURE_SIZE, "it %s", admin_caller_failure(caller, status));
+        ADMIN_FAIL_INTO(failure, "it %s", admin_caller_failure(caller, status));
         return status != TORC_TIMEOUT;
     }
     const Torc__Wire__Result *result = admin_caller_result(caller);
     bool is_refused = result->status != TORC_OK, has_number = answer.node == node->id;
     const char *refusal = result->text[0] != '\0' ? result->text : "it refuses";
-    admin_store(ret_failure, FAILURE_SIZE, "%s",
-                is_refused   ? refusal
-                : has_number ? ""
-                             : "it has not started again in time");
+    ADMIN_FAIL_INTO(failure, "%s",
+                    is_refused   ? refusal
+                    : has_number ? ""
+                                 : "it has not started again in time");
     return is_refused || has_number;
 }
 
@@ -99,7 +100,7 @@ static void give_number(struct admin_caller *caller, size_t index, void *context
     struct admin_wait wait = admin_wait_until(giving->deadline_ms, PAUSE_MS);
     const struct cluster_map_node *node = giving->nodes[index];
     wait.quiet_ms = QUIET_MS;
-    while (!try_to_give(caller, node, giving->failures[index]) && admin_wait_next(&wait))
+    while (!try_to_give(caller, node, &giving->failures[index]) && admin_wait_next(&wait))
         admin_wait_say(&wait,
                        "waiting for the node at %s to start again as node %u. A busy disk makes "
                        "that slow; if the node has exited, the last lines of its log say why",
@@ -107,16 +108,16 @@ static void give_number(struct admin_caller *caller, size_t index, void *context
 }
 
 bool admin_numbers_give(const struct wire_id *cluster, const struct cluster_map_node *const *nodes,
-                        size_t count, uint64_t deadline_ms, char *ret_text, size_t text_size)
+                        size_t count, uint64_t deadline_ms, struct admin_error *error)
 {
-    struct giving giving = {.nodes = nodes, .deadline_ms = deadline_ms};
+    struct giving giving = {nodes, deadline_ms, admin_array(count, sizeof(*giving.failures))};
+    size_t at = 0;
     admin_ask_each(cluster, count, give_number, &giving);
-    for (size_t i = 0; i < count; i++) {
-        if (giving.failures[i][0] == '\0')
-            continue;
-        admin_store(ret_text, text_size, "the node at %s does not take the number %u: %s",
-                    nodes[i]->address, nodes[i]->id, giving.failures[i]);
-        return false;
-    }
-    return true;
+    while (at < count && giving.failures[at].text[0] == '\0')
+        at++;
+    if (at < count)
+        ADMIN_FAIL_INTO(error, "the node at %s does not take the number %u: %s", nodes[at]->address,
+                        nodes[at]->id, giving.failures[at].text);
+    free(giving.failures);
+    return at == count;
 }

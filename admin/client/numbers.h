@@ -5,6 +5,7 @@
 #ifndef TORC_ADMIN_CLIENT_NUMBERS_H
 #define TORC_ADMIN_CLIENT_NUMBERS_H
 
+#include "admin/cli/error.h"
 #include "admin/client/discover.h"
 
 /* A node that gets a number closes its port, and syncs about 16 times before it opens the port again. Beside heavy work
@@ -23,9 +24,9 @@ const struct cluster_map_node *admin_map_node_with(const struct cluster_map *map
  */
 void admin_numbers_choose(struct admin_discovery *discovery, const struct cluster_map *map);
 
-/* Has each node store its `id`, and waits until it runs with that number. False: `ret_text` says why a node
+/* Has each node store its `id`, and waits until it runs with that number. False: `error` says why a node
  * has not by `deadline_ms` (admin_now_ms). If that takes a while, this prints which node it waits for. */
 bool admin_numbers_give(const struct wire_id *cluster, const struct cluster_map_node *const *nodes,
-                        size_t count, uint64_t deadline_ms, char *ret_text, size_t text_size);
+                        size_t count, uint64_t deadline_ms, struct admin_error *error);
 
 #endif /* TORC_ADMIN_CLIENT_NUMBERS_H */

@@ -75,17 +75,12 @@ static bool is_told(const struct answers *answers, uint32_t group)
 }
 
 /* Says why no leader has told the vnode. */
-static void gap_explain(const struct answers *answers, uint32_t vnode,
-                        struct admin_ring_usage *usage)
+static struct admin_text gap_text(const struct answers *answers, uint32_t vnode)
 {
-    char *text = usage->why_no_bytes;
     uint32_t group = answers->status->map->owners[vnode];
     if (is_told(answers, group))
-        admin_store(text, ADMIN_USAGE_TEXT_SIZE, "vnode %u is on its way from shard %u to another",
-                    vnode, group);
-    else
-        admin_store(text, ADMIN_USAGE_TEXT_SIZE, "shard %u has no leader that answers", group);
-    memcpy(usage->why_no_load, text, ADMIN_USAGE_TEXT_SIZE);
+        return admin_text("vnode %u is on its way from shard %u to another", vnode, group);
+    return admin_text("shard %u has no leader that answers", group);
 }
 
 static void table_judge(const struct answers *answers, const struct source *sources,
@@ -97,21 +92,20 @@ static void table_judge(const struct answers *answers, const struct source *sour
         if (vnode->load_span_ms < usage->load_span_ms)
             usage->load_span_ms = vnode->load_span_ms;
         if (vnode->group == 0) {
-            gap_explain(answers, v, usage);
+            usage->why_no_bytes = usage->why_no_load = gap_text(answers, v);
             return;
         }
-        if (!vnode->knows_bytes && usage->why_no_bytes[0] == '\0')
-            admin_store(usage->why_no_bytes, ADMIN_USAGE_TEXT_SIZE,
-                        "node %u, which leads shard %u, has not counted the shard's bytes yet",
-                        sources[v].node, vnode->group);
-        if (vnode->load_span_ms < ADMIN_USAGE_SPAN_MIN_MS && usage->why_no_load[0] == '\0')
-            admin_store(
-                usage->why_no_load, ADMIN_USAGE_TEXT_SIZE,
+        if (!vnode->knows_bytes && usage->why_no_bytes.text[0] == '\0')
+            usage->why_no_bytes =
+                admin_text("node %u, which leads shard %u, has not counted the shard's bytes yet",
+                           sources[v].node, vnode->group);
+        if (vnode->load_span_ms < ADMIN_USAGE_SPAN_MIN_MS && usage->why_no_load.text[0] == '\0')
+            usage->why_no_load = admin_text(
                 "node %u, which leads shard %u, has seen the load of vnode %u for only %u ms",
                 sources[v].node, vnode->group, v, vnode->load_span_ms);
     }
-    usage->knows_bytes = usage->why_no_bytes[0] == '\0';
-    usage->knows_load = usage->why_no_load[0] == '\0';
+    usage->knows_bytes = usage->why_no_bytes.text[0] == '\0';
+    usage->knows_load = usage->why_no_load.text[0] == '\0';
 }
 
 /* A new owner or leader counts the load from zero. While vnodes move, some vnode has always just arrived, so no

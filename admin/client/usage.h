@@ -7,13 +7,13 @@
 
 #include <stdint.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 #include "lib/wire/torc.pb-c.h"
 #include "ring/cluster/map.h"
 #include "ring/cluster/usage.h"
 
 enum {
-    ADMIN_USAGE_TEXT_SIZE = 192,
     /* Traffic that was seen for a shorter time says too little to plan with. */
     ADMIN_USAGE_SPAN_MIN_MS = 2000,
 };
@@ -26,7 +26,7 @@ struct admin_ring_usage {
     bool knows_load;       /* Each load was seen for ADMIN_USAGE_SPAN_MIN_MS or more. */
     uint32_t load_span_ms; /* The shortest of any vnode. */
     /* Why bytes or load are not known, such as "shard 3 has no leader". Empty: they are known. */
-    char why_no_bytes[ADMIN_USAGE_TEXT_SIZE], why_no_load[ADMIN_USAGE_TEXT_SIZE];
+    struct admin_text why_no_bytes, why_no_load;
 };
 
 /* Asks the nodes that have answered for `status`, which must have a map. Always gives a table. */

@@ -30,7 +30,6 @@ enum {
     PAUSE_MS = 50,
     ENDING_MS = 2000, /* Time that a process may take to end after it has failed. */
     TAIL_LINES = 8,
-    FLAW_SIZE = 1024,
     ASK_MS = ADMIN_STOP_MS_MAX + 10000,
 };
 
@@ -120,15 +119,17 @@ static int report_failed_process(struct start *start)
 int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms)
 {
     static struct admin_map_spec spec;
-    char reason[512];
+    struct base_builder reason = base_builder_empty(base_allocator_system());
     struct start start = {.dev = dev};
     spec_make(dev, &spec);
     const struct admin_sending sending = {
         .deadline_ms = deadline_ms, .stop = should_give_up, .context = &start};
-    if (admin_init_send(&spec, &sending, reason, sizeof(reason)) != 0) {
-        admin_fail("the initial configuration was not accepted: %s", reason);
+    const int code = admin_init_send(&spec, &sending, &reason);
+    if (code != 0)
+        admin_fail("the initial configuration was not accepted: %s", admin_long_text(&reason));
+    base_builder_fini(&reason);
+    if (code != 0)
         return report_failed_process(&start);
-    }
     dev->phase = ADMIN_DEV_READY;
     return admin_dev_store(dev);
 }
@@ -225,11 +226,11 @@ static void former_nodes_stop(const struct admin_dev *dev, const struct cluster_
     }
 }
 
-/* Raises the level as far as the nodes allow, and prints that. The text says what is in the way. Returns 0, or 1
+/* Raises the level as far as the nodes allow, and prints that. `flaw` says what is in the way. Returns 0, or 1
  * after it has printed that an attempt has failed.
  * All nodes of one machine run one version. So a node that takes no part can be left out: no older torc will start on it. */
 static int level_raise(const struct admin_status *status, uint64_t deadline_ms,
-                       char text[FLAW_SIZE])
+                       struct admin_text *flaw)
 {
     struct admin_upgrade_options options = {.deadline_ms = deadline_ms};
     const struct cluster_map *map = status->map;
@@ -240,12 +241,16 @@ static int level_raise(const struct admin_status *status, uint64_t deadline_ms,
         if (!is_needed(map, id) || (report != NULL && report->trouble[0] != '\0'))
             options.without[options.without_count++] = id;
     }
-    const struct admin_upgrade_plan plan = admin_upgrade_judge(status, &options, text, FLAW_SIZE);
+    struct base_builder obstacles = base_builder_empty(base_allocator_system());
+    struct admin_error error;
+    const struct admin_upgrade_plan plan = admin_upgrade_judge(status, &options, &obstacles);
+    *flaw = admin_text("%s", plan.to == plan.from ? admin_long_text(&obstacles) : "");
+    base_builder_fini(&obstacles);
     if (plan.to == plan.from)
         return 0;
-    if (!admin_upgrade_raise(status, plan.to, &options, text, FLAW_SIZE))
+    if (!admin_upgrade_raise(status, plan.to, &options, &error))
         return admin_fail("the feature level stays %u: %s; the next start tries again", plan.from,
-                          text);
+                          error.text);
     printf("the cluster was made by an older torc, and has feature level %u now: older "
            "versions can no longer start on this data\n",
            plan.to);
@@ -254,7 +259,7 @@ static int level_raise(const struct admin_status *status, uint64_t deadline_ms,
 
 /* An old cluster gets no leaders until it is raised. Returns as level_raise does. */
 static int old_level_leave(const struct admin_status *status, bool keeps_level,
-                           uint64_t deadline_ms, char flaw[FLAW_SIZE])
+                           uint64_t deadline_ms, struct admin_text *flaw)
 {
     if (keeps_level)
         return admin_fail("the data has feature level %u, and this version serves only from level "
@@ -276,7 +281,7 @@ int admin_dev_wait_all(const struct admin_dev *dev, bool keeps_level, uint64_t d
         struct admin_text flaw = admin_status_flaw(&status, shards);
         bool served = flaw.text[0] == '\0';
         if (!failed && admin_level_is_old(status.map)) {
-            failed = old_level_leave(&status, keeps_level, deadline_ms, flaw.text) != 0;
+            failed = old_level_leave(&status, keeps_level, deadline_ms, &flaw) != 0;
             served = false;
         }
         if (served && !failed)
@@ -300,10 +305,10 @@ int admin_dev_wait_all(const struct admin_dev *dev, bool keeps_level, uint64_t d
 void admin_dev_raise_level(const struct admin_dev *dev, uint64_t deadline_ms)
 {
     static struct admin_status status;
-    char text[FLAW_SIZE];
+    struct admin_text flaw;
     admin_status_discover(target_of(dev), &status);
     if (status.map != NULL)
-        (void)level_raise(&status, deadline_ms, text);
+        (void)level_raise(&status, deadline_ms, &flaw);
     admin_status_free(&status);
 }
 

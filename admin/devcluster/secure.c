@@ -127,7 +127,8 @@ static int admit(struct admin_admission *plan, const struct admin_dev *dev,
         return code;
     const struct admin_outcome outcome = admin_access_send(map, plan->edit, &version);
     if (outcome.status != TORC_OK)
-        return admin_fail("the router's key and the password cannot be stored: %s", outcome.text);
+        return admin_fail("the router's key and the password cannot be stored: %s",
+                          outcome.why.text);
     (void)admin_access_await(map, version, &survey); /* A late node refuses the router meanwhile. */
     admin_access_survey_fini(&survey);
     return password_is_new ? password_write(dev, password) : 0;

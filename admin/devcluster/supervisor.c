@@ -108,12 +108,13 @@ void admin_supervisor_stop(const struct admin_dev *dev, struct admin_run *run, s
 
 __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
 {
-    char stamp[16], text[ADMIN_SAID_SIZE];
+    char stamp[16];
+    struct admin_text line;
     struct tm local;
     strftime(stamp, sizeof(stamp), "%H:%M:%S",
              localtime_r(&(time_t){(time_t)(admin_unix_ms() / 1000)}, &local));
-    ADMIN_FORMAT(text, format);
-    fprintf(stderr, "%s %s\n", stamp, text);
+    ADMIN_FORMAT(line.text, format);
+    fprintf(stderr, "%s %s\n", stamp, line.text);
 }
 
 static struct admin_process recorder_start(const struct admin_supervisor_plan *plan,

@@ -18,10 +18,10 @@ static void series_take(struct admin_cut *cut, uint64_t interval_ms, uint64_t se
         uint64_t began_us = admin_cut_now_us();
         struct admin_cut_wish wish = admin_budget_begin(&budget, began_us);
         const struct admin_cut_result *result = admin_cut_take(cut, wish);
-        admin_budget_end(&budget, result->outcome, result->paused_us);
+        admin_budget_end(&budget, result->failure.kind, result->paused_us);
         admin_json_print(json_pack(
-            "{s:s, s:s, s:I, s:I, s:I, s:I, s:i}", "outcome", outcomes[result->outcome], "failure",
-            result->failure, "at_us", (json_int_t)(began_us - first_us), "took_us",
+            "{s:s, s:s, s:I, s:I, s:I, s:I, s:i}", "outcome", outcomes[result->failure.kind],
+            "failure", result->failure.text, "at_us", (json_int_t)(began_us - first_us), "took_us",
             (json_int_t)(admin_cut_now_us() - began_us), "paused_us", (json_int_t)result->paused_us,
             "span_us", (json_int_t)result->span_us, "limit_ms", (int)wish.hold_ms));
         admin_cut_end(cut);

@@ -128,7 +128,7 @@ static void job_fail(struct sim *sim, struct admin_record_job *job)
     if (job->kind == ADMIN_RECORD_GET)
         base_builder_clear(&job->bytes);
     job->status = how == 0 ? ADMIN_OBJECTS_FAILED : ADMIN_OBJECTS_UNKNOWN;
-    snprintf(job->failure, sizeof(job->failure), "the archive fails");
+    ADMIN_FAIL_INTO(&job->failure, "the archive fails");
     sim->coverage->archive_failures++;
 }
 
@@ -290,7 +290,7 @@ static void stop(struct sim *sim, struct recorder *recorder, uint64_t away_us)
     sim->coverage->history_gaps += status->gaps;
     sim->coverage->recorders_overtaken += status->end == ADMIN_RECORDER_OVERTAKEN;
     sim_trace(sim, "recorder ends", SIM_TOOL, recorder->life - FIRST_LIFE + 1, status->end, 0);
-    note(recorder, "last failure", false /* is warning */, status->failure);
+    note(recorder, "last failure", false /* is warning */, status->failure.text);
     for (size_t i = recording->call_count; i-- > 0;) {
         if (recording->calls[i].owner != recorder)
             continue;
@@ -473,7 +473,7 @@ static void await_complete_point(struct sim *sim)
             sim_fail(sim, "points", "no point is complete within %d us after the faults: %s",
                      END_US_MAX,
                      first->core == NULL ? "no recorder runs"
-                                         : admin_recorder_status(first->core)->failure);
+                                         : admin_recorder_status(first->core)->failure.text);
         sim_run_until(sim, sim->now_us + STEP_US);
     }
 }

@@ -54,7 +54,7 @@ static void cut_wait(struct sim_backup *backup)
     cut_wake_at(&backup->client, admin_instant_tick(backup->instant, backup->sim->now_us));
     if (backup->client.due_us != BASE_NEVER)
         return;
-    backup->stage = result->outcome == ADMIN_CUT_TAKEN ? READS : RESTS;
+    backup->stage = result->failure.kind == ADMIN_CUT_TAKEN ? READS : RESTS;
     if (backup->stage == RESTS)
         return;
     admin_instant_hand_over(backup->instant);

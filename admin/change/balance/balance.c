@@ -132,7 +132,8 @@ static int wish_send(struct admin_view *view, const struct admin_balance_wish *w
     const struct admin_outcome outcome =
         admin_change_send(view->status.map, admin_change_balancer(&wanted.automatic));
     if (outcome.status != TORC_OK)
-        return admin_fail("%s%s", outcome.text, wish->by != NULL ? "; --by has taken effect" : "");
+        return admin_fail("%s%s", outcome.why.text,
+                          wish->by != NULL ? "; --by has taken effect" : "");
     return refresh(view, "the settings are changed, but ");
 }
 

@@ -113,7 +113,7 @@ static int make_changes(struct admin_resize *run, struct order_changes *changes)
         const struct cluster_map_group *added =
             id == 0 ? NULL : cluster_map_find_group(&run->command.view.map, id);
         if (added == NULL)
-            return admin_fail("%s", outcome.text);
+            return admin_fail("%s", outcome.why.text);
         if (added->added_by != run->order.wish.command)
             return admin_fail(
                 "another command has added shard %u meanwhile; %s shows what is there", added->id,
@@ -151,7 +151,7 @@ static void look_at_replicas(const struct admin_view *view, struct admin_order_p
     admin_goal_rest(view, &goal, &rest);
     progress->is_blocked = rest.groups > 0 && rest.blocked == rest.groups;
     if (progress->is_blocked)
-        ADMIN_STORE(progress->text, "%s", rest.text);
+        ADMIN_STORE(progress->text, "%s", rest.why.text);
 }
 
 static void look_at_vnodes(const struct admin_status *status, struct follower *follower)
@@ -208,7 +208,7 @@ static void explain_stall(const struct admin_status *status, FILE *out)
     admin_moves_free(&moves);
     fprintf(out, "nothing has moved for %d s:\n", STALL_MS / 1000);
     for (size_t i = 0; i < reasons.count; i++)
-        fprintf(out, "  %s\n", reasons.items[i]);
+        fprintf(out, "  %s\n", reasons.items[i].text);
 }
 
 static void show(const struct admin_resize *run, struct follower *follower, uint64_t now_ms)

@@ -79,7 +79,8 @@ static int ask_usage(struct admin_resize *run)
     return admin_fail("a plan by %s needs figures of every vnode, but %s. Nothing was changed; %s "
                       "says what is wrong",
                       cluster_measure_name(by),
-                      run->usage.knows_bytes ? run->usage.why_no_load : run->usage.why_no_bytes,
+                      run->usage.knows_bytes ? run->usage.why_no_load.text
+                                             : run->usage.why_no_bytes.text,
                       ADMIN_COMMAND("status"));
 }
 

@@ -43,7 +43,7 @@ int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
     admin_facts_of(view, &usage, ret_facts);
     int code = 0;
     if (by_load && !usage.knows_load && waits)
-        code = admin_fail("the load is not known: %s. %s", usage.why_no_load, advice);
+        code = admin_fail("the load is not known: %s. %s", usage.why_no_load.text, advice);
     else if (ret_facts->unsized != 0)
         code = admin_fail("no node knows the size of shard %u yet. %s", ret_facts->unsized, advice);
     admin_usage_free(&usage);

@@ -4,7 +4,7 @@
 #ifndef TORC_ADMIN_CHANGE_NODES_GOAL_H
 #define TORC_ADMIN_CHANGE_NODES_GOAL_H
 
-#include "admin/cli/text.h"
+#include "admin/cli/error.h"
 #include "admin/client/view.h"
 
 struct admin_goal {  /* Zero in a field asks for nothing. */
@@ -15,13 +15,11 @@ struct admin_goal {  /* Zero in a field asks for nothing. */
     size_t step_count;
 };
 
-enum { ADMIN_BLOCKER_SIZE = ADMIN_TEXT_SIZE };
-
 struct admin_goal_rest {
     uint32_t groups;  /* Groups that still have to change. */
     uint32_t blocked; /* So many of them cannot go on without an operator. */
     /* Says what blocks the first of these, and what helps. If none is blocked: what a leader waits for, or "". */
-    char text[ADMIN_BLOCKER_SIZE];
+    struct admin_error why;
     bool is_called_off; /* The text is about a step that the cluster will not take any more. */
 };
 

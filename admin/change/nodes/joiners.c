@@ -127,10 +127,11 @@ static bool give_number(const struct cluster_map *map, const struct admin_found 
                         struct admin_text *ret_text)
 {
     const struct cluster_map_node *node = &found->node;
+    struct admin_error error;
     if (found->report->node == node->id ||
-        admin_numbers_give(&map->cluster, &node, 1, admin_now_ms() + ADMIN_BUSY_DISK_MS,
-                           ret_text->text, ADMIN_TEXT_SIZE))
+        admin_numbers_give(&map->cluster, &node, 1, admin_now_ms() + ADMIN_BUSY_DISK_MS, &error))
         return true;
+    *ret_text = admin_text("%s", error.text);
     if (found->report->node != 0)
         admin_text_add(ret_text,
                        ". It cannot join as node %u, which is taken. It may also start on an empty "
@@ -156,7 +157,7 @@ static int take_in(struct admin_order *order, struct admin_found *found, uint32_
             admin_order_try_place(order, admin_change_add_node(&found->node, replaces));
         if (outcome.status == TORC_OK)
             return 0;
-        text = admin_text("%s", outcome.text);
+        text = admin_text("%s", outcome.why.text);
     }
     return admin_joiner_is_outrun(map, &found->node) ? ADMIN_ORDER_STALE
                                                      : admin_fail("%s", text.text);

@@ -150,7 +150,7 @@ static int store_wanted(const struct admin_view *view, const struct cluster_lead
         return 0;
     return admin_fail("the map has not taken the wanted leaders, so the nodes may undo this "
                       "balance: %s",
-                      outcome.text);
+                      outcome.why.text);
 }
 
 /* A balance that leaves shards without a leader has not reached its goal. */

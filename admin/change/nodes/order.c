@@ -115,7 +115,7 @@ struct watch {
     uint64_t free_ms; /* When last no group was blocked. */
     uint32_t groups;  /* So many were left at `advanced_ms`. */
     uint64_t bytes, behind_bytes, advanced_ms;
-    char said[ADMIN_BLOCKER_SIZE];
+    struct admin_error said;
 };
 
 static void clear_line(void)
@@ -142,16 +142,16 @@ static void show(struct watch *watch, const struct admin_view *view,
     clear_line();
     /* The missing room in a text changes with every look while clients write. */
     if (now_ms - watch->free_ms >= BLOCKER_AGE_MS && now_ms - watch->said_ms >= LINE_INTERVAL_MS &&
-        strcmp(watch->said, rest->text) != 0) {
+        strcmp(watch->said.text, rest->why.text) != 0) {
         watch->said_ms = now_ms;
-        fprintf(stderr, "blocked: %s\n", rest->text);
-        memcpy(watch->said, rest->text, sizeof(watch->said));
+        fprintf(stderr, "blocked: %s\n", rest->why.text);
+        watch->said = rest->why;
     } else if (rest->blocked == 0 && now_ms - watch->advanced_ms >= STALL_MS) {
         fprintf(stderr,
                 "no progress for %d s%s%s. %s shows nodes that do not hear each other. If a copy "
                 "begins again and again, a disk lacks room for the writes during it: free space, "
                 "or raise the setting rebuild_rate_max if it is set\n",
-                STALL_MS / 1000, rest->text[0] == '\0' ? "" : "; ", rest->text,
+                STALL_MS / 1000, rest->why.text[0] == '\0' ? "" : "; ", rest->why.text,
                 ADMIN_COMMAND("status"));
         watch->advanced_ms = now_ms;
     }
@@ -186,7 +186,7 @@ int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
     if (rest.groups == 0)
         return 0;
     admin_fail(
-        "blocked: %s%s", rest.text,
+        "blocked: %s%s", rest.why.text,
         rest.is_called_off ? "" : ". The order stays, and the cluster continues as soon as it can");
     return ADMIN_EXIT_BLOCKED;
 }

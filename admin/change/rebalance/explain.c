@@ -54,7 +54,7 @@ static void move_print(const struct explanation *explanation, const struct admin
                 admin_bytes(move->sent_bytes).text);
     fprintf(out, "\n");
     for (size_t i = 0; i < reasons->count; i++)
-        fprintf(out, "%s%s\n", i == 0 ? "because " : "        ", reasons->items[i]);
+        fprintf(out, "%s%s\n", i == 0 ? "because " : "        ", reasons->items[i].text);
 }
 
 static void pacing_print(const struct admin_status *status, uint32_t group, FILE *out)
@@ -105,7 +105,8 @@ static void figure_print(const struct admin_figures *figures, uint32_t vnode)
                admin_figure_rate(usage->traffic.writes).text,
                admin_bytes(usage->traffic.written_bytes / 60).text);
     if (!figure->knows_bytes || !figure->knows_load)
-        printf("%s    not known: %s\n", figure->knows_bytes ? "load" : "size", figures->missing);
+        printf("%s    not known: %s\n", figure->knows_bytes ? "load" : "size",
+               figures->missing.text);
 }
 
 /* Returns 0, or 1 after it has printed what is wrong. */

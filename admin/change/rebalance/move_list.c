@@ -148,7 +148,7 @@ static void faults_print(const struct admin_reasons *faults, uint32_t left, FILE
     if (faults->count > 0 && left > 0)
         fprintf(out, "\nmoves are held up:\n");
     for (size_t i = 0; i < faults->count; i++)
-        fprintf(out, "  %s\n", faults->items[i]);
+        fprintf(out, "  %s\n", faults->items[i].text);
 }
 
 /* Prints nothing if no vnode has moved since the nodes started. */
@@ -191,7 +191,7 @@ json_t *admin_reasons_json(const struct admin_reasons *reasons)
 {
     json_t *list = json_array();
     for (size_t i = 0; i < reasons->count; i++)
-        json_array_append_new(list, json_string(reasons->items[i]));
+        json_array_append_new(list, json_string(reasons->items[i].text));
     return list;
 }
 

@@ -131,9 +131,8 @@ void admin_moves_free(struct admin_moves *moves)
 __attribute__((format(printf, 2, 3))) static void reason_add(struct admin_reasons *reasons,
                                                              const char *format, ...)
 {
-    if (reasons->count == ADMIN_REASONS_MAX)
-        return;
-    ADMIN_FORMAT_SIZED(reasons->items[reasons->count++], ADMIN_REASON_SIZE, format);
+    if (reasons->count < ADMIN_REASONS_MAX)
+        ADMIN_FORMAT(reasons->items[reasons->count++].text, format);
 }
 
 struct obstacle { /* Vnodes with the same obstacle. */

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "admin/cli/command.h"
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 
 enum admin_move_step {
@@ -64,10 +65,10 @@ bool admin_moves_may_be_missing(const struct admin_status *status);
                ADMIN_COMMAND("status"))                                                            \
         .text
 
-enum { ADMIN_REASONS_MAX = 8, ADMIN_REASON_SIZE = 2048 };
+enum { ADMIN_REASONS_MAX = 8 };
 
 struct admin_reasons {
-    char items[ADMIN_REASONS_MAX][ADMIN_REASON_SIZE];
+    struct admin_text items[ADMIN_REASONS_MAX];
     size_t count;
 };
 /* Finds the faults of the cluster that hold moves up: groups without a leader, and full disks. Leaders

@@ -162,13 +162,13 @@ static int make_plan(struct command *command)
         return refused(ADMIN_RECOVER_SILENT_SURVIVOR);
     }
     enum admin_recover_step step = admin_recover_run_step(driver->run);
-    if (plan->refusal == ADMIN_RECOVER_ENDED && command->plan_id != NULL) {
+    if (plan->refusal.kind == ADMIN_RECOVER_ENDED && command->plan_id != NULL) {
         fprintf(admin_out(), "The recovery has ended already, so nothing was changed.\n\n");
         return print_report(admin_recover_run_map(driver->run));
     }
     if (step != ADMIN_RECOVER_PLANNED) {
         admin_fail("%s", admin_recover_run_text(driver->run));
-        return step == ADMIN_RECOVER_REFUSED ? refused(plan->refusal) : 1;
+        return step == ADMIN_RECOVER_REFUSED ? refused(plan->refusal.kind) : 1;
     }
     if (command->plan_id == NULL || strtoul(command->plan_id, NULL, 16) == plan->id)
         return -1;

@@ -5,13 +5,6 @@
 
 enum { KEEP_INTERVAL_US = 4000000 }; /* Nodes wait at least five times as long. */
 
-enum admin_step cut_fail(struct cut_failure *failure, const char *format, ...)
-{
-    if (failure->text[0] == '\0')
-        ADMIN_FORMAT(failure->text, format);
-    return ADMIN_FAILED;
-}
-
 bool cut_send(const struct cut_client *client, uint32_t node, struct admin_message message)
 {
     const struct cluster_map_node *to = cluster_map_find_node(client->map, node);

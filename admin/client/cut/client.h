@@ -16,17 +16,6 @@ enum admin_step {
     ADMIN_FAILED,
 };
 
-enum { CUT_FAILURE_SIZE = 400 };
-
-struct cut_failure {
-    char text[CUT_FAILURE_SIZE]; /* "": there is none. */
-    bool is_of_archive;
-};
-
-/* The first failure counts. Returns ADMIN_FAILED. */
-enum admin_step cut_fail(struct cut_failure *failure, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
 /* The questions of admin/client/cut/instant count from 1 on. */
 #define CUT_FIRST_QUESTION (UINT64_C(1) << 63)
 

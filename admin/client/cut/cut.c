@@ -109,7 +109,7 @@ void admin_cut_keep(struct admin_cut *cut)
 }
 
 bool admin_cut_read(struct admin_cut *cut, struct cut_taker taker, uint64_t bytes_per_second,
-                    struct cut_failure *failure)
+                    struct admin_error *failure)
 {
     struct cut_client *client = &cut->client;
     struct cut_walk walk;

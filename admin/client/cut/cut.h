@@ -24,7 +24,7 @@ const struct cluster_map *admin_cut_map(const struct admin_cut *cut);
 /* Gives all rows of the cut to the taker, as walk.h says. The nodes send at most so many bytes per second, unless that
  * is 0. If it fails, `failure` says why, or is "" if the taker or a signal has ended it. */
 bool admin_cut_read(struct admin_cut *cut, struct cut_taker taker, uint64_t bytes_per_second,
-                    struct cut_failure *failure);
+                    struct admin_error *failure);
 /* Tells the nodes from time to time to keep their states. A taker that takes long calls it often. */
 void admin_cut_keep(struct admin_cut *cut);
 /* Lets the nodes drop the states. They keep overwritten values until then. */

@@ -47,7 +47,7 @@ struct admin_instant {
 
 static bool has_failed(const struct admin_instant *instant)
 {
-    return instant->result.outcome != ADMIN_CUT_TAKEN;
+    return instant->result.failure.kind != ADMIN_CUT_TAKEN;
 }
 
 static bool will_hold(const struct admin_instant *instant)
@@ -163,14 +163,15 @@ static void leader_note(struct admin_instant *instant, const struct cluster_map_
     /* A leader with a hole from before its sums would pass every check of its own. */
     uint32_t differing = admin_cut_survey_differing(&instant->survey, group);
     if (leader == NULL || peer_of(instant, leader->node) == NULL) {
-        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result, "shard %u has no leader", group->id);
+        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                        "shard %u has no leader", group->id);
     } else if (differing != 0) {
-        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result,
-                            "shard %u has other rows on node %u than on its leader, which %s shows",
-                            group->id, differing, ADMIN_COMMAND("verify"));
+        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                        "shard %u has other rows on node %u than on its leader, which %s shows",
+                        group->id, differing, ADMIN_COMMAND("verify"));
     } else if (leader->commits_long && instant->wish.yields) {
-        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_LONG_COMMIT, instant->result,
-                            "node %u is committing a long transaction", leader->node);
+        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_LONG_COMMIT,
+                        "node %u is committing a long transaction", leader->node);
     } else {
         result->lacks_sums |= leader->is_counting;
         result->shards[result->shard_count] = group->id;
@@ -184,8 +185,8 @@ static void leaders_note(struct admin_instant *instant)
     struct admin_cut_result *result = &instant->result;
     admin_cut_survey_sort(&instant->survey);
     if (instant->newest_version == 0)
-        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result,
-                            "no node answers: all are down or cut off, or refuse this key");
+        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                        "no node answers: all are down or cut off, or refuse this key");
     instant->next_group = instant->map.next_group;
     result->lacks_sums = false;
     for (uint32_t g = 1; g < instant->map.group_count; g++)
@@ -199,7 +200,8 @@ static void leaders_check(struct admin_instant *instant)
     struct admin_cut_result *result = &instant->result;
     admin_cut_survey_sort(&instant->survey);
     if (instant->map.next_group != instant->next_group)
-        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result, "a shard was added");
+        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                        "a shard was added");
     for (size_t i = 0; i < result->shard_count; i++) {
         const struct admin_seen_replica *leader =
             admin_cut_survey_leader(&instant->survey, result->shards[i]);
@@ -208,8 +210,8 @@ static void leaders_check(struct admin_instant *instant)
             admin_cut_survey_confirms(&instant->survey, leader))
             result->clocks[i] = (struct admin_shard_clock){leader->clock, leader->clock_ahead_ms};
         else
-            ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result,
-                                "shard %u has changed its leader", result->shards[i]);
+            admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                            "shard %u has changed its leader", result->shards[i]);
     }
 }
 
@@ -257,15 +259,14 @@ static void round_end(struct admin_instant *instant, uint64_t now_us)
     const struct peer *late = awaited(instant);
     enum round round = instant->round;
     if (late != NULL && round == HOLD)
-        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_LAPSED, instant->result,
-                            "node %u does not answer within %u ms", late->node,
-                            instant->wish.hold_ms);
+        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_LAPSED,
+                        "node %u does not answer within %u ms", late->node, instant->wish.hold_ms);
     else if (late != NULL && round == DRAIN)
-        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result,
-                            "node %u does not answer, or waits for the end of a round", late->node);
+        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                        "node %u does not answer, or waits for the end of a round", late->node);
     else if (late != NULL && !asks_status(round) && round != END)
-        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_FAILED, instant->result, "node %u does not answer",
-                            late->node);
+        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                        "node %u does not answer", late->node);
     if (instant->held_at_us != BASE_NEVER &&
         (round == END || (round == RELEASE && !has_failed(instant)))) {
         instant->result.span_us = now_us - instant->held_at_us;
@@ -334,8 +335,8 @@ static void map_take(struct admin_instant *instant, struct peer *peer,
     if (cluster_map_read(reply->map, &instant->map) == TORC_OK)
         peers_follow_map(instant, old_count);
     else
-        ADMIN_FAIL_FIRST_AS(
-            ADMIN_CUT_FAILED, instant->result,
+        admin_fail_with(
+            admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
             "the cluster's map cannot be read; use the torc-admin of the nodes' version");
 }
 
@@ -354,10 +355,11 @@ static void step_take(struct admin_instant *instant, struct peer *peer,
     if (instant->round == RELEASE && told_us > instant->told_us)
         instant->told_us = told_us;
     if (result->status != TORC_OK && instant->round != END)
-        ADMIN_FAIL_FIRST_AS(result->status == TORC_BUSY ? ADMIN_CUT_LONG_COMMIT
-                            : instant->round == RELEASE ? ADMIN_CUT_LAPSED
-                                                        : ADMIN_CUT_FAILED,
-                            instant->result, "node %u %s", peer->node, result->text);
+        admin_fail_with(admin_if_first(&instant->result.failure),
+                        result->status == TORC_BUSY ? ADMIN_CUT_LONG_COMMIT
+                        : instant->round == RELEASE ? ADMIN_CUT_LAPSED
+                                                    : ADMIN_CUT_FAILED,
+                        "node %u %s", peer->node, result->text);
 }
 
 void admin_instant_receive(struct admin_instant *instant, const struct wire_envelope *envelope,
@@ -374,8 +376,8 @@ void admin_instant_receive(struct admin_instant *instant, const struct wire_enve
         step_take(instant, peer, body, envelope->payload, now_us);
     } else if (envelope->type == WIRE_TYPE_DENIED && peer->is_asked) {
         peer->is_asked = false;
-        ADMIN_FAIL_FIRST_AS(ADMIN_CUT_DENIED, instant->result, "%s",
-                            admin_answer_of(envelope, body).text);
+        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_DENIED, "%s",
+                        admin_answer_of(envelope, body).text);
     }
     advance(instant, now_us);
 }
@@ -396,8 +398,7 @@ static void look_begin(struct admin_instant *instant, struct admin_cut_wish wish
     for (uint32_t i = 0; i < instant->map.node_count; i++)
         TORC_ASSERT(!instant->peers[i].has_view);
     instant->wish = wish;
-    instant->result.outcome = ADMIN_CUT_TAKEN;
-    instant->result.failure[0] = '\0';
+    instant->result.failure = (struct admin_error){.kind = ADMIN_CUT_TAKEN};
     instant->result.span_us = instant->result.paused_us = instant->told_us = 0;
     instant->result.shard_count = 0;
     round_begin(instant, LOOK, now_us);

@@ -7,10 +7,11 @@
 #ifndef TORC_ADMIN_CLIENT_CUT_INSTANT_H
 #define TORC_ADMIN_CLIENT_CUT_INSTANT_H
 
+#include "admin/cli/error.h"
 #include "admin/client/requests.h"
 #include "ring/cluster/map.h"
 
-enum { ADMIN_HOLD_MS_MAX = 1000, ADMIN_CUT_TEXT_SIZE = 256 };
+enum { ADMIN_HOLD_MS_MAX = 1000 };
 
 struct admin_cut_wish {
     uint32_t hold_ms; /* No node stops applying for longer. From 1 to ADMIN_HOLD_MS_MAX. */
@@ -33,8 +34,7 @@ struct admin_shard_clock { /* As in ReplicaStatus. */
 };
 
 struct admin_cut_result {
-    enum admin_cut_outcome outcome;
-    char failure[ADMIN_CUT_TEXT_SIZE]; /* "" if it is taken. */
+    struct admin_error failure; /* Its kind is an enum admin_cut_outcome. No text: taken. */
     /* From the first HOLD until the last node has confirmed that it applies again. 0: no HOLD was sent. */
     uint64_t span_us;
     /* The longest hold of any node, to the millisecond. Unless all nodes have told theirs, it is the span. */

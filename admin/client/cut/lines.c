@@ -166,17 +166,16 @@ bool admin_lines_send(void *context, const struct cluster_map_node *node,
                          &envelope) == TORC_OK;
 }
 
-void admin_lines_add_refusal(const struct admin_lines *lines, char *text, size_t size)
+struct admin_text admin_lines_refusal(const struct admin_lines *lines)
 {
     for (const struct line *line = lines->list; line < lines->list + LINES_MAX; line++) {
         enum net_refusal refusal =
             line->peer != NULL ? net_peer_refusal(line->peer) : NET_REFUSAL_NONE;
-        if (refusal >= NET_REFUSAL_CLOSED) {
-            admin_append(text, size, "; this process is locked out: the node at %s %s",
-                         line->address, net_refusal_text(refusal));
-            return;
-        }
+        if (refusal >= NET_REFUSAL_CLOSED)
+            return admin_text("; this process is locked out: the node at %s %s", line->address,
+                              net_refusal_text(refusal));
     }
+    return admin_text("");
 }
 
 void admin_lines_wait(struct admin_lines *lines, uint64_t wait_us)

@@ -25,8 +25,8 @@ void admin_lines_free(struct admin_lines *lines);
 /* An admin_sender. The first message for a node opens its connection. */
 bool admin_lines_send(void *lines, const struct cluster_map_node *node,
                       struct admin_message message);
-/* Appends "; the node at ADDRESS" and its reason, if a node refuses this process in the handshake. */
-void admin_lines_add_refusal(const struct admin_lines *lines, char *text, size_t size);
+/* Returns "; the node at ADDRESS" and its reason, if a node refuses this process in the handshake. */
+struct admin_text admin_lines_refusal(const struct admin_lines *lines);
 /* Delivers the messages that have come. Without any, it waits for some for at most this time. */
 void admin_lines_wait(struct admin_lines *lines, uint64_t wait_us);
 /* Ends the present wait, or else the next one. Other threads and signal handlers may call it. */

@@ -13,7 +13,7 @@ enum {
 };
 
 void cut_reader_init(struct cut_reader *reader, struct cut_client *client,
-                     struct cut_failure *failure)
+                     struct admin_error *failure)
 {
     *reader = (struct cut_reader){.client = client,
                                   .next = client->readers,
@@ -50,9 +50,10 @@ void cut_reader_turn_to(struct cut_reader *reader, uint64_t cut, uint32_t node)
 
 enum admin_step cut_reader_reject(struct cut_reader *reader)
 {
-    return cut_fail(reader->failure,
-                    "an answer of node %u cannot be read; use the torc-admin of the nodes' version",
-                    reader->node);
+    return ADMIN_FAIL_AS(
+        ADMIN_FAILED, admin_if_first(reader->failure),
+        "an answer of node %u cannot be read; use the torc-admin of the nodes' version",
+        reader->node);
 }
 
 /* ---- Asking ---- */
@@ -147,7 +148,8 @@ static enum admin_step answer_await(struct cut_reader *reader)
     if (reader->send_at_us == 0) /* The question may have waited for a slow archive. */
         reader->heard_us = client->now_us;
     if (client->now_us - reader->heard_us >= reader->patience_us)
-        return cut_fail(reader->failure, "node %u does not answer", reader->node);
+        return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(reader->failure),
+                             "node %u does not answer", reader->node);
     if (client->now_us >= reader->send_at_us) {
         bool is_sent = question_send(reader);
         reader->send_at_us = client->now_us + (is_sent ? reader->resend_us : UNCONNECTED_US);
@@ -205,7 +207,7 @@ bool cut_readers_receive(struct cut_client *client, const struct wire_envelope *
     if (result->status == TORC_OK && !answer_take(reader, envelope->payload))
         (void)cut_reader_reject(reader);
     else if (result->status != TORC_OK && result->status != TORC_BUSY)
-        (void)cut_fail(reader->failure, "node %u %s", reader->node, result->text);
+        ADMIN_FAIL_INTO(admin_if_first(reader->failure), "node %u %s", reader->node, result->text);
     return true;
 }
 

@@ -12,7 +12,7 @@
 struct cut_reader { /* It is in the client's list, so it must not be moved. */
     struct cut_client *client;
     struct cut_reader *next;
-    struct cut_failure *failure;
+    struct admin_error *failure;
     uint64_t cut;
     uint32_t node;
     /* Set by the caller: the reader fails if the node says nothing for so long. */
@@ -33,7 +33,7 @@ struct cut_reader { /* It is in the client's list, so it must not be moved. */
 
 /* `failure` is borrowed. */
 void cut_reader_init(struct cut_reader *reader, struct cut_client *client,
-                     struct cut_failure *failure);
+                     struct admin_error *failure);
 void cut_reader_fini(struct cut_reader *reader);
 /* Forgets all questions, and turns to another view. */
 void cut_reader_turn_to(struct cut_reader *reader, uint64_t cut, uint32_t node);

@@ -6,7 +6,7 @@
 
 enum { PATIENCE_US = 20000000 };
 
-void cut_scan_init(struct cut_scan *scan, struct cut_client *client, struct cut_failure *failure,
+void cut_scan_init(struct cut_scan *scan, struct cut_client *client, struct admin_error *failure,
                    struct cut_taker taker)
 {
     cut_reader_init(&scan->reader, client, failure);
@@ -121,7 +121,7 @@ static enum admin_step stored_take(struct cut_scan *scan, struct base_bytes key,
 
 /* A node checks no part of a key space, and no range in which a question was repeated. So the check is here, and it also
  * tells the end of a part without a further question. */
-static enum admin_step part_continue(struct cut_scan *scan, struct cut_failure *mismatch)
+static enum admin_step part_continue(struct cut_scan *scan, struct admin_error *mismatch)
 {
     const struct cut_span *span = &scan->span;
     struct base_bytes end = base_bytes_of(scan->end, scan->end_size);
@@ -132,9 +132,9 @@ static enum admin_step part_continue(struct cut_scan *scan, struct cut_failure *
             return ADMIN_DONE;
         part_begin(scan, CUT_KEYS);
     } else if (scan->awaits_rows) {
-        return cut_fail(mismatch,
-                        "the rows of shard %u on node %u differ from their checksum; run %s",
-                        span->shard, scan->reader.node, ADMIN_COMMAND("verify"));
+        return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(mismatch),
+                             "the rows of shard %u on node %u differ from their checksum; run %s",
+                             span->shard, scan->reader.node, ADMIN_COMMAND("verify"));
     } else {
         scan->awaits_rows = true;
         cut_reader_ask_range(&scan->reader, base_builder_bytes(&scan->first), end);
@@ -142,7 +142,7 @@ static enum admin_step part_continue(struct cut_scan *scan, struct cut_failure *
     return ADMIN_GOES_ON;
 }
 
-enum admin_step cut_scan_step(struct cut_scan *scan, struct cut_failure *mismatch)
+enum admin_step cut_scan_step(struct cut_scan *scan, struct admin_error *mismatch)
 {
     struct base_bytes key, value;
     enum admin_step step;

@@ -33,13 +33,13 @@ struct cut_scan { /* It must not be moved. */
 };
 
 /* `failure` is borrowed. */
-void cut_scan_init(struct cut_scan *scan, struct cut_client *client, struct cut_failure *failure,
+void cut_scan_init(struct cut_scan *scan, struct cut_client *client, struct admin_error *failure,
                    struct cut_taker taker);
 void cut_scan_fini(struct cut_scan *scan);
 /* Drops what is left of the last span. */
 void cut_scan_begin(struct cut_scan *scan, const struct cut_span *span, uint64_t cut,
                     uint32_t node);
 /* Takes about one row. If the rows differ from their checksum, it tells that in `mismatch`, and returns ADMIN_FAILED. */
-enum admin_step cut_scan_step(struct cut_scan *scan, struct cut_failure *mismatch);
+enum admin_step cut_scan_step(struct cut_scan *scan, struct admin_error *mismatch);
 
 #endif /* TORC_ADMIN_CLIENT_CUT_SCAN_H */

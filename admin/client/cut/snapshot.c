@@ -154,16 +154,18 @@ static bool summary_take(struct cut_snapshot *snapshot, uint32_t node_at, struct
 
 /* A sealed vnode still has all its rows, and they are the newest until a higher epoch has an owner. */
 static enum admin_step vnodes_claim(struct cut_snapshot *snapshot, uint32_t shard_at,
-                                    struct cut_failure *failure)
+                                    struct admin_error *failure)
 {
     struct base_bytes rest = base_builder_bytes(&snapshot->shards[shard_at].vnodes);
     for (struct node_summary_vnode held; node_summary_vnode_next(&rest, &held);) {
         if (held.vnode >= cut_vnode_count(snapshot))
-            return cut_fail(failure, "shard %u has a vnode that the cluster map lacks",
-                            snapshot->shards[shard_at].id);
+            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
+                                 "shard %u has a vnode that the cluster map lacks",
+                                 snapshot->shards[shard_at].id);
         struct cut_vnode *vnode = &snapshot->vnodes[held.vnode];
         if (vnode->shard_at != NO_SHARD && vnode->epoch == held.epoch)
-            return cut_fail(failure, "two shards own vnode %u", held.vnode);
+            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure), "two shards own vnode %u",
+                                 held.vnode);
         if (vnode->shard_at == NO_SHARD || vnode->epoch < held.epoch)
             *vnode = (struct cut_vnode){.shard_at = shard_at,
                                         .epoch = held.epoch,
@@ -178,22 +180,25 @@ static enum admin_step vnodes_claim(struct cut_snapshot *snapshot, uint32_t shar
     return ADMIN_DONE;
 }
 
-static enum admin_step owners_find(struct cut_snapshot *snapshot, struct cut_failure *failure)
+static enum admin_step owners_find(struct cut_snapshot *snapshot, struct admin_error *failure)
 {
     for (uint32_t vnode = 0; vnode < cut_vnode_count(snapshot); vnode++)
         snapshot->vnodes[vnode].shard_at = NO_SHARD;
     for (uint32_t at = 0; at < snapshot->shard_count; at++) {
         const struct cut_shard *shard = &snapshot->shards[at];
         if (!shard->has_summary)
-            return cut_fail(failure, "shard %u has changed its leader", shard->id);
+            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
+                                 "shard %u has changed its leader", shard->id);
         if (shard->is_loading)
-            return cut_fail(failure, "shard %u takes part in a restore or an import", shard->id);
+            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
+                                 "shard %u takes part in a restore or an import", shard->id);
         if (vnodes_claim(snapshot, at, failure) != ADMIN_DONE)
             return ADMIN_FAILED;
     }
     for (uint32_t vnode = 0; vnode < cut_vnode_count(snapshot); vnode++) {
         if (snapshot->vnodes[vnode].shard_at == NO_SHARD)
-            return cut_fail(failure, "no shard owns vnode %u", vnode);
+            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure), "no shard owns vnode %u",
+                                 vnode);
     }
     return ADMIN_DONE;
 }
@@ -223,7 +228,7 @@ static bool prepared_ask(const struct cut_snapshot *snapshot, uint32_t node_at)
 
 /* ---- Reading ---- */
 
-static void lanes_begin(struct cut_snapshot *snapshot, struct cut_failure *failure)
+static void lanes_begin(struct cut_snapshot *snapshot, struct admin_error *failure)
 {
     const struct cut_views *views = &snapshot->views;
     snapshot->overlay = store_batch_new(snapshot->allocator);
@@ -256,7 +261,7 @@ static enum admin_step lane_run(struct cut_snapshot *snapshot, uint32_t node_at)
 }
 
 enum admin_step cut_snapshot_read(struct cut_snapshot *snapshot, uint64_t patience_us,
-                                  struct cut_failure *failure)
+                                  struct admin_error *failure)
 {
     if (snapshot->overlay == NULL)
         lanes_begin(snapshot, failure);

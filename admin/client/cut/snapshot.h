@@ -74,7 +74,7 @@ void cut_snapshot_begin(struct cut_snapshot *snapshot, uint64_t cut,
 /* Asks all nodes side by side. It fails if one says nothing for `patience_us`. Never returns ADMIN_GOES_ON. `failure` is
  * borrowed until cut_snapshot_rest. */
 enum admin_step cut_snapshot_read(struct cut_snapshot *snapshot, uint64_t patience_us,
-                                  struct cut_failure *failure);
+                                  struct admin_error *failure);
 /* Forgets all questions, and frees the overlay. */
 void cut_snapshot_rest(struct cut_snapshot *snapshot);
 

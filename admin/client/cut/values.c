@@ -33,9 +33,10 @@ void cut_values_fini(struct cut_values *values)
 
 static enum admin_step fail_damaged(const struct cut_values *values)
 {
-    return cut_fail(values->reader->failure,
-                    "node %u has a row that is damaged, or lacks pieces of a large value; run %s",
-                    values->reader->node, ADMIN_COMMAND("verify"));
+    return ADMIN_FAIL_AS(
+        ADMIN_FAILED, admin_if_first(values->reader->failure),
+        "node %u has a row that is damaged, or lacks pieces of a large value; run %s",
+        values->reader->node, ADMIN_COMMAND("verify"));
 }
 
 static struct base_bytes name_of(struct base_bytes state_key)

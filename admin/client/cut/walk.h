@@ -10,7 +10,7 @@
 struct cut_walk { /* It must not be moved. */
     struct cut_snapshot snapshot;
     struct cut_scan scan;
-    struct cut_failure failure; /* After ADMIN_FAILED. No text: the taker has ended the walk. */
+    struct admin_error failure; /* After ADMIN_FAILED. No text: the taker has ended the walk. */
     bool lacks_sums;
     size_t begun_count; /* Shards. */
 };

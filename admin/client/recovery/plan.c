@@ -24,14 +24,6 @@ const char *admin_recover_refusal_code(enum admin_recover_refusal refusal)
     return codes[refusal];
 }
 
-bool admin_recover_plan_refuse(struct admin_recover_plan *plan, enum admin_recover_refusal refusal,
-                               const char *format, ...)
-{
-    ADMIN_FORMAT(plan->text, format);
-    plan->refusal = refusal;
-    return false;
-}
-
 static bool contains(const uint32_t *ids, size_t count, uint32_t id)
 {
     for (size_t i = 0; i < count; i++) {
@@ -79,16 +71,16 @@ static bool check_survivor(const struct admin_recover_survey *survey, uint32_t a
     const struct cluster_map_node *node = cluster_map_find_node(&survey->map, survey->nodes[at]);
     TORC_ASSERT(node != NULL);
     if (!is_storage(survey->looks[at]->storage, node) || survey->looks[at]->map_version == 0)
-        return admin_recover_plan_refuse(
-            plan, ADMIN_RECOVER_UNFIT_SURVIVOR,
+        return admin_fail_with(
+            &plan->refusal, ADMIN_RECOVER_UNFIT_SURVIVOR,
             "node %u runs without its data. Start it with its data directory, or add it to --lost",
             node->id);
     for (uint32_t other = 0; other < survey->count; other++) {
         if (has_fenced(survey, survey->looks[other], node))
-            return admin_recover_plan_refuse(plan, ADMIN_RECOVER_LEFT_OUT,
-                                             "an earlier run has left node %u out, and no run can "
-                                             "take it back. Switch it off, and add it to --lost",
-                                             node->id);
+            return admin_fail_with(&plan->refusal, ADMIN_RECOVER_LEFT_OUT,
+                                   "an earlier run has left node %u out, and no run can "
+                                   "take it back. Switch it off, and add it to --lost",
+                                   node->id);
     }
     return true;
 }
@@ -107,14 +99,14 @@ static bool check_peers(const struct admin_recover_survey *survey, uint32_t at, 
             continue;
         bool survives = admin_recover_survey_find(survey, node->id) < survey->count;
         if (survives && peer->silent_ms > LINK_SILENCE_MS_MAX)
-            return admin_recover_plan_refuse(
-                plan, ADMIN_RECOVER_LINK_DOWN,
+            return admin_fail_with(
+                &plan->refusal, ADMIN_RECOVER_LINK_DOWN,
                 "node %u has not heard node %u for %" PRIu64 " s, though both run. The survivors "
                 "must reach each other: check the network between them, and their addresses",
                 survey->nodes[at], node->id, peer->silent_ms / 1000);
         if (!survives && peer->silent_ms < needed_ms)
-            return admin_recover_plan_refuse(
-                plan, ADMIN_RECOVER_HEARD,
+            return admin_fail_with(
+                &plan->refusal, ADMIN_RECOVER_HEARD,
                 "node %u has heard node %u, or has started, only %" PRIu64
                 " s ago. A lost node must have been unreachable for %" PRIu64
                 " s. If node %u is switched off, repeat the command in %" PRIu64 " s",
@@ -213,8 +205,8 @@ bool admin_recover_plan_choose(const struct admin_recover_survey *survey,
                                      group->id);
     }
     return !lacks_consent ||
-           admin_recover_plan_refuse(
-               plan, ADMIN_RECOVER_NEEDS_EMPTY,
+           admin_fail_with(
+               &plan->refusal, ADMIN_RECOVER_NEEDS_EMPTY,
                "no survivor has a usable replica of shard %s. To keep the keys there, bring one of "
                "the nodes back with its data, or restore a backup into a new cluster. To give up "
                "all keys there, add --empty %s",
@@ -249,13 +241,13 @@ static bool refuse_as_needless(const struct cluster_map *map, struct admin_recov
     while (at < plan->lost_count && cluster_map_find_node(map, plan->lost[at])->lost)
         at++;
     if (at == plan->lost_count && map->recovery.ended > 0)
-        return admin_recover_plan_refuse(
-            plan, ADMIN_RECOVER_ENDED,
+        return admin_fail_with(
+            &plan->refusal, ADMIN_RECOVER_ENDED,
             "the recovery has ended, and each shard has a majority. %s says what may be lost",
             ADMIN_COMMAND("recover --report"));
     uint32_t node = at < plan->lost_count ? plan->lost[at] : 0;
-    return admin_recover_plan_refuse(
-        plan, ADMIN_RECOVER_NOT_NEEDED,
+    return admin_fail_with(
+        &plan->refusal, ADMIN_RECOVER_NOT_NEEDED,
         "each shard has a majority without these nodes, so an ordinary repair will do, and loses "
         "nothing. %s puts a new node in the place of node %u, and %s moves its replicas to the "
         "other nodes",
@@ -277,10 +269,10 @@ bool admin_recover_plan_make(const struct admin_recover_survey *survey,
     bool is_needed = list_groups(survey, ret_plan) || ret_plan->is_unfinished;
     uint64_t number = admin_recover_survey_number(survey);
     if (ret_plan->group_count == 0 || number > CLUSTER_RECOVERIES_MAX)
-        return admin_recover_plan_refuse(ret_plan, ADMIN_RECOVER_LIMIT,
-                                         "a recovery takes at most %d shards, and a cluster at "
-                                         "most %d runs of it. Restore a backup into a new cluster",
-                                         CLUSTER_GROUPS_MAX - 1, CLUSTER_RECOVERIES_MAX);
+        return admin_fail_with(&ret_plan->refusal, ADMIN_RECOVER_LIMIT,
+                               "a recovery takes at most %d shards, and a cluster at "
+                               "most %d runs of it. Restore a backup into a new cluster",
+                               CLUSTER_GROUPS_MAX - 1, CLUSTER_RECOVERIES_MAX);
     if (!is_needed)
         return refuse_as_needless(&survey->map, ret_plan);
     for (uint32_t at = 0; at < survey->count; at++) {

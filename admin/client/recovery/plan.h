@@ -5,6 +5,7 @@
 #ifndef TORC_ADMIN_CLIENT_RECOVERY_PLAN_H
 #define TORC_ADMIN_CLIENT_RECOVERY_PLAN_H
 
+#include "admin/cli/error.h"
 #include "admin/client/recovery/survey.h"
 
 /* The operator's choices. */
@@ -55,11 +56,8 @@ struct admin_recover_group {
     uint64_t time_ms; /* Unix time. Later writes may be lost. 0: any write may be. */
 };
 
-enum { ADMIN_RECOVER_TEXT_SIZE = 1024 };
-
-struct admin_recover_plan { /* It is large. */
-    enum admin_recover_refusal refusal;
-    char text[ADMIN_RECOVER_TEXT_SIZE]; /* Explains the refusal to people. */
+struct admin_recover_plan {     /* It is large. */
+    struct admin_error refusal; /* Its kind is an enum admin_recover_refusal. */
     /* Names the survivors, and the groups that lose their majority. It stays the same until the recovery
      * has ended, so that the operator can repeat the command. */
     uint32_t id;
@@ -77,7 +75,7 @@ uint32_t admin_recover_plan_survivors(const struct cluster_map *map,
                                       const struct admin_recover_wish *wish,
                                       uint32_t ret_nodes[CLUSTER_MAP_NODES_MAX]);
 
-/* These return false after they have set the plan's refusal and text. */
+/* These return false after they have set the plan's refusal. */
 bool admin_recover_plan_make(const struct admin_recover_survey *survey,
                              const struct admin_recover_wish *wish,
                              struct admin_recover_plan *ret_plan);
@@ -85,8 +83,6 @@ bool admin_recover_plan_make(const struct admin_recover_survey *survey,
 bool admin_recover_plan_choose(const struct admin_recover_survey *survey,
                                const struct admin_recover_wish *wish,
                                struct admin_recover_plan *plan);
-bool admin_recover_plan_refuse(struct admin_recover_plan *plan, enum admin_recover_refusal refusal,
-                               const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 /* Writes the ids of the groups with this fate, and returns their number. */
 size_t admin_recover_plan_list(const struct admin_recover_plan *plan, enum admin_recover_fate fate,

@@ -25,7 +25,7 @@ static bool has_ended(const struct admin_recover_run *run)
 /* Ends the run with the plan's refusal. After the fence it is too late to say that nothing was changed. */
 static void take_refusal(struct admin_recover_run *run)
 {
-    memcpy(run->text, run->plan.text, sizeof(run->text));
+    run->why = run->plan.refusal;
     run->step = run->step == ADMIN_RECOVER_LOOK ? ADMIN_RECOVER_REFUSED : ADMIN_RECOVER_FAILED;
 }
 
@@ -41,7 +41,7 @@ static void begin(struct admin_recover_run *run, enum admin_recover_step step,
                   enum admin_recover_topic topic)
 {
     if (step != run->step)
-        run->waits_for[0] = '\0';
+        run->waits_for.text[0] = '\0';
     run->step = step;
     run->topic = topic;
     admin_recover_round_clear(&run->round);
@@ -90,10 +90,10 @@ static void begin_look(struct admin_recover_run *run)
     survey->count = admin_recover_plan_survivors(&survey->map, &run->config.wish, survey->nodes);
     ask_survivors(run, ADMIN_RECOVER_LOOK, ADMIN_RECOVER_ASKS_LOOKS);
     if (survey->count == 0)
-        admin_recover_plan_refuse(&run->plan, ADMIN_RECOVER_NO_SURVIVOR,
-                                  "--lost names all nodes, but a recovery needs one that survives. "
-                                  "If all are lost, restore a backup into a new cluster");
-    if (run->plan.refusal != ADMIN_RECOVER_NO_REFUSAL)
+        admin_fail_with(&run->plan.refusal, ADMIN_RECOVER_NO_SURVIVOR,
+                        "--lost names all nodes, but a recovery needs one that survives. "
+                        "If all are lost, restore a backup into a new cluster");
+    if (run->plan.refusal.kind != ADMIN_RECOVER_NO_REFUSAL)
         take_refusal(run);
 }
 
@@ -139,10 +139,11 @@ static void await_leaders(struct admin_recover_run *run, uint64_t now_ms)
         struct admin_recover_finding finding = admin_recover_survey_judge(&run->survey, groups[i]);
         if (finding.leader.look != NULL)
             continue;
-        ADMIN_STORE(run->waits_for, "shard %u has no leader%s", groups[i],
-                    finding.lacks_majority ? ", and has lost its majority since the plan was made; "
-                                             "a new plan would force it too"
-                                           : " yet");
+        run->waits_for = admin_text("shard %u has no leader%s", groups[i],
+                                    finding.lacks_majority
+                                        ? ", and has lost its majority since the plan was made; "
+                                          "a new plan would force it too"
+                                        : " yet");
         look_again(run, now_ms);
         return;
     }
@@ -156,7 +157,7 @@ static void await_spread(struct admin_recover_run *run, uint64_t now_ms)
         if (run->survey.looks[admin_recover_survey_find(&run->survey, node)]->hold !=
             run->plan.number)
             continue;
-        ADMIN_STORE(run->waits_for, "node %u does not have the new map yet", node);
+        run->waits_for = admin_text("node %u does not have the new map yet", node);
         look_again(run, now_ms);
         return;
     }
@@ -206,7 +207,7 @@ static void judge_change(struct admin_recover_run *run, uint64_t now_ms)
     const struct cluster_map *map = &run->survey.map;
     bool opens = run->step == ADMIN_RECOVER_OPEN;
     if (map->recovery.begun > run->plan.number) {
-        run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, run->text,
+        run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, &run->why,
                                   "a later run of `torc-admin recover` has taken over");
     } else if ((opens ? map->recovery.ended : map->recovery.begun) < run->plan.number) {
         if (run->topic == ADMIN_RECOVER_ASKS_MAP)
@@ -227,7 +228,7 @@ static void begin_settle(struct admin_recover_run *run)
     if (admin_recover_verdict_make(&run->survey.map, reports, &run->verdict))
         ask_leaders(run, ADMIN_RECOVER_SETTLE, 1, run->survey.map.group_count);
     else
-        run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, run->text,
+        run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, &run->why,
                                   "all shards have closed their logs, so none can take a vnode");
 }
 
@@ -326,13 +327,13 @@ static struct admin_recover_question *take_outcome(struct admin_recover_run *run
         run->step =
             ADMIN_RECOVER_DONE; /* The recovery has ended, whatever happens to a node now. */
     } else if (run->step == ADMIN_RECOVER_LOOK) {
-        admin_recover_plan_refuse(&run->plan, ADMIN_RECOVER_UNFIT_SURVIVOR,
-                                  "node %u cannot take part: %s. Repair it (docs/run/repair.md), "
-                                  "or switch it off and add it to --lost",
-                                  outcome.node, text);
+        admin_fail_with(&run->plan.refusal, ADMIN_RECOVER_UNFIT_SURVIVOR,
+                        "node %u cannot take part: %s. Repair it (docs/run/repair.md), "
+                        "or switch it off and add it to --lost",
+                        outcome.node, text);
         take_refusal(run);
     } else {
-        run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, run->text, "node %u has refused a step: %s",
+        run->step = ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, &run->why, "node %u has refused a step: %s",
                                   outcome.node, text);
     }
     return NULL;
@@ -359,7 +360,7 @@ static void take_reply(struct admin_recover_run *run, const struct wire_envelope
     if ((is_look && !admin_recover_look_is_valid(reply->look)) ||
         (is_report && !admin_recover_report_is_valid(reply->report, run->survey.map.vnode_bits))) {
         run->step = ADMIN_FAIL_AS(
-            ADMIN_RECOVER_FAILED, run->text,
+            ADMIN_RECOVER_FAILED, &run->why,
             "the answer of node %u cannot be read; use the torc-admin of the nodes' version",
             envelope->node);
     } else if (is_report) {
@@ -371,7 +372,7 @@ static void take_reply(struct admin_recover_run *run, const struct wire_envelope
         if (run->step != ADMIN_RECOVER_LOOK && run->step != ADMIN_RECOVER_SPREAD &&
             reply->look->number != run->plan.number)
             run->step =
-                ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, run->text,
+                ADMIN_FAIL_AS(ADMIN_RECOVER_FAILED, &run->why,
                               "node %u obeys another run of `torc-admin recover`", envelope->node);
     }
 }
@@ -393,7 +394,7 @@ static void take_map(struct admin_recover_run *run, const struct wire_envelope *
         return;
     if (cluster_map_read(reply->map, &run->survey.map) != TORC_OK) {
         run->step = ADMIN_FAIL_AS(
-            ADMIN_RECOVER_FAILED, run->text,
+            ADMIN_RECOVER_FAILED, &run->why,
             "the map of node %u cannot be read; use the torc-admin of the nodes' version",
             envelope->node);
         return;
@@ -484,20 +485,20 @@ const char *admin_recover_run_text(struct admin_recover_run *run)
 {
     const struct admin_recover_question *question = admin_recover_round_first(&run->round);
     if (run->step == ADMIN_RECOVER_REFUSED || run->step == ADMIN_RECOVER_FAILED)
-        return run->text;
+        return run->why.text;
     bool is_silent = question != NULL && question->silences > 1;
     if (!is_silent && (question == NULL || question->obstacle[0] == '\0') &&
-        run->waits_for[0] != '\0')
-        return run->waits_for;
+        run->waits_for.text[0] != '\0')
+        return run->waits_for.text;
     if (question == NULL)
         return "";
     if (is_silent || question->obstacle[0] == '\0')
-        ADMIN_STORE(run->text, "node %u does not answer", question->node);
+        ADMIN_FAIL_INTO(&run->why, "node %u does not answer", question->node);
     else if (asks_leaders(run))
-        ADMIN_STORE(run->text, "shard %u: %s", question->group, question->obstacle);
+        ADMIN_FAIL_INTO(&run->why, "shard %u: %s", question->group, question->obstacle);
     else
-        ADMIN_STORE(run->text, "node %u: %s", question->node, question->obstacle);
-    return run->text;
+        ADMIN_FAIL_INTO(&run->why, "node %u: %s", question->node, question->obstacle);
+    return run->why.text;
 }
 
 const struct admin_recover_plan *admin_recover_run_plan(const struct admin_recover_run *run)

@@ -33,9 +33,8 @@ struct admin_recover_run {
     Torc__Wire__AccessRecord *access;
     Torc__Wire__RecoverReply *looks[CLUSTER_MAP_NODES_MAX];
     Torc__Wire__RecoverReply *reports[CLUSTER_GROUPS_MAX]; /* In the order of the map's shards. */
-    char waits_for
-        [ADMIN_RECOVER_TEXT_SIZE]; /* Why the survivors are asked again. "": they are not. */
-    char text[ADMIN_RECOVER_TEXT_SIZE];
+    struct admin_text waits_for; /* Why the survivors are asked again. "": they are not. */
+    struct admin_error why;
 };
 
 /* Sends the message of a question of the present round. */

@@ -66,12 +66,12 @@ int admin_admission_set_password(struct admin_admission *plan, const char *passw
     return 0;
 }
 
-static enum torc_status password_read(const char *path, char error[NET_KEY_ERROR_SIZE],
-                                      char ret_password[ADMIN_PASSWORD_SIZE])
+/* Unless TORC_OK, admin_why says what is wrong. */
+static enum torc_status password_read(const char *path, char ret_password[ADMIN_PASSWORD_SIZE])
 {
     struct net_small_file file;
     ret_password[0] = '\0';
-    enum torc_status status = net_small_file_read(path, error, &file);
+    enum torc_status status = net_small_file_read(path, admin_why, &file);
     if (status != TORC_OK)
         return status;
     const char *flaw = base_text_read(base_bytes_of(file.bytes, file.size), BASE_TEXT_VALUES,
@@ -81,7 +81,7 @@ static enum torc_status password_read(const char *path, char error[NET_KEY_ERROR
     if (flaw == NULL)
         admin_store(ret_password, ADMIN_PASSWORD_SIZE, "%.*s", (int)file.size, file.bytes);
     else
-        admin_store(error, NET_KEY_ERROR_SIZE, "%.200s: %s", path, flaw);
+        ADMIN_STORE(admin_why, "%.200s: %s", path, flaw);
     ret_password[strcspn(ret_password, "\n")] = '\0';
     explicit_bzero(&file, sizeof(file));
     return flaw == NULL ? TORC_OK : TORC_INVALID;
@@ -89,13 +89,13 @@ static enum torc_status password_read(const char *path, char error[NET_KEY_ERROR
 
 bool admin_password_read(const char *path, char ret_password[ADMIN_PASSWORD_SIZE])
 {
-    return password_read(path, admin_why, ret_password) == TORC_OK && ret_password[0] != '\0';
+    return password_read(path, ret_password) == TORC_OK && ret_password[0] != '\0';
 }
 
 int admin_password_check(const char *path)
 {
     char password[ADMIN_PASSWORD_SIZE];
-    enum torc_status status = password_read(path, admin_why, password);
+    enum torc_status status = password_read(path, password);
     explicit_bzero(password, sizeof(password));
     return status == TORC_OK || status == TORC_NOT_FOUND ? 0 : admin_refuse("%s", admin_why);
 }

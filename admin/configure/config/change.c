@@ -90,7 +90,7 @@ static void print_plan(struct run *run)
         struct admin_config_risk risk = admin_config_risk_of(&run->plan, edit, &run->processes);
         if (risk.harm != ADMIN_CONFIG_SAFE)
             admin_harm(kind_of(edit, risk.harm), "With this value of %s, %s.", edit->setting.name,
-                       risk.text);
+                       risk.why.text);
     }
     fflush(run->out);
 }

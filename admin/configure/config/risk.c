@@ -76,13 +76,11 @@ struct judgement {
 };
 
 /* A risk replaces an equal one, since the later checks say more about this cluster. */
-__attribute__((format(printf, 3, 4))) static void
-add_risk(struct judgement *judgement, enum admin_config_harm harm, const char *format, ...)
+static void add_risk(struct judgement *judgement, enum admin_config_harm harm,
+                     struct admin_text why)
 {
-    if (harm < judgement->risk.harm)
-        return;
-    ADMIN_FORMAT(judgement->risk.text, format);
-    judgement->risk.harm = harm;
+    if (harm >= judgement->risk.harm)
+        judgement->risk = (struct admin_config_risk){harm, why};
 }
 
 static bool is_about(const struct judgement *judgement, const char *name)
@@ -122,8 +120,9 @@ static void judge_failover(struct judgement *judgement)
     if (election_ms >= timeout_ms || silence_ms >= timeout_ms)
         add_risk(
             judgement, ADMIN_CONFIG_DOUBTFUL,
-            "commands time out when a leader fails, since request_timeout_ms is too short for %s",
-            election_ms >= timeout_ms ? "election_timeout_ms" : "silence_timeout_ms");
+            admin_text("commands time out when a leader fails, since request_timeout_ms is too "
+                       "short for %s",
+                       election_ms >= timeout_ms ? "election_timeout_ms" : "silence_timeout_ms"));
 }
 
 /* During the rolling restart, nodes with the new timing work with nodes that have the old one. */
@@ -136,21 +135,23 @@ static void judge_mixed_timing(struct judgement *judgement)
     uint64_t old = value_before(judgement, CLUSTER_FOR_NODES,
                                 is_heartbeat ? "election_timeout_ms" : "heartbeat_interval_ms");
     if (is_heartbeat ? value > old / SHARD_HEARTBEATS_MIN : old > value / SHARD_HEARTBEATS_MIN)
-        add_risk(judgement, ADMIN_CONFIG_HARMFUL,
-                 "nodes may miss heartbeats and start elections until all have restarted. To avoid "
-                 "that, change one of the two settings, restart, and then change the other");
+        add_risk(
+            judgement, ADMIN_CONFIG_HARMFUL,
+            admin_text(
+                "nodes may miss heartbeats and start elections until all have restarted. To avoid "
+                "that, change one of the two settings, restart, and then change the other"));
 }
 
 static void judge_process(struct judgement *judgement, const struct admin_config_process *process)
 {
     if (is_about(judgement, "clients_max") && judgement->value <= process->clients)
         add_risk(judgement, ADMIN_CONFIG_HARMFUL,
-                 "the router %s has %" PRIu64 " clients, and refuses new ones", process->name,
-                 process->clients);
+                 admin_text("the router %s has %" PRIu64 " clients, and refuses new ones",
+                            process->name, process->clients));
     if (is_about(judgement, "state.free_size_min") && judgement->value > 0 &&
         process->program == CLUSTER_FOR_NODES && judgement->value >= process->disk_free_bytes)
         add_risk(judgement, ADMIN_CONFIG_HARMFUL,
-                 "node %s counts as full, and shards may refuse writes", process->name);
+                 admin_text("node %s counts as full, and shards may refuse writes", process->name));
 }
 
 struct admin_config_risk admin_config_risk_of(const struct admin_config_plan *plan,
@@ -169,11 +170,12 @@ struct admin_config_risk admin_config_risk_of(const struct admin_config_plan *pl
         const struct range *range = &ranges[i];
         if (is_about(&judgement, range->name) && judgement.value >= range->from &&
             judgement.value < range->below)
-            add_risk(&judgement, range->harm, "%s", range->text);
+            add_risk(&judgement, range->harm, admin_text("%s", range->text));
     }
     if (is_about(&judgement, "databases") && judgement.value < before)
-        add_risk(&judgement, ADMIN_CONFIG_HARMFUL,
-                 "clients cannot SELECT the databases from %" PRIu64 " on", judgement.value);
+        add_risk(
+            &judgement, ADMIN_CONFIG_HARMFUL,
+            admin_text("clients cannot SELECT the databases from %" PRIu64 " on", judgement.value));
     judge_failover(&judgement);
     judge_mixed_timing(&judgement);
     for (size_t i = 0; i < processes->count; i++)

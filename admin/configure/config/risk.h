@@ -4,6 +4,7 @@
 #ifndef TORC_ADMIN_CONFIGURE_CONFIG_RISK_H
 #define TORC_ADMIN_CONFIGURE_CONFIG_RISK_H
 
+#include "admin/cli/text.h"
 #include "admin/configure/config/plan.h"
 
 enum admin_config_harm {
@@ -14,7 +15,7 @@ enum admin_config_harm {
 
 struct admin_config_risk {
     enum admin_config_harm harm;
-    char text[2 * ADMIN_CONFIG_PROCESS_NAME_SIZE]; /* Follows "with this value, ". */
+    struct admin_text why; /* Follows "with this value, ". */
 };
 
 /* Returns the greatest risk of one of the plan's edits. An edit that changes nothing is safe. */

@@ -81,35 +81,21 @@ static struct admin_text subject_text(const struct subject *subject)
     return text;
 }
 
-/* Returns the place of a new note. NULL: the list is full. */
-static char *note_new(struct admin_config_notes *notes, const char *name)
-{
-    if (notes->count == ADMIN_CONFIG_NOTES_MAX)
-        return NULL;
-    notes->names[notes->count] = name;
-    notes->texts[notes->count][0] = '\0';
-    return notes->texts[notes->count++];
-}
-
-static void write_note(const struct admin_config_processes *all, enum finding finding,
-                       const struct subject *subject, const struct admin_setting_report *row,
-                       char text[ADMIN_CONFIG_NOTE_SIZE])
+static struct admin_text note_text(const struct admin_config_processes *all, enum finding finding,
+                                   const struct subject *subject,
+                                   const struct admin_setting_report *row)
 {
     const char *source = strcmp(row->source, "file") == 0 ? "a local file" : row->source;
     struct admin_text who = subject_text(subject);
     if (finding == REFUSED)
-        admin_append(text, ADMIN_CONFIG_NOTE_SIZE, "%s: not in force on %s: %s", row->name,
-                     who.text, row->refusal);
-    else if (finding == PENDING)
-        admin_append(text, ADMIN_CONFIG_NOTE_SIZE, "%s: %s awaits a restart of %s", row->name,
-                     row->pending, who.text);
-    else if (finding == OVERRIDDEN)
-        admin_append(text, ADMIN_CONFIG_NOTE_SIZE, "%s: %s from %s overrides the stored %s on %s",
-                     row->name, row->value, source,
-                     cluster_config_get(&all->stored.lists[subject->program], row->name), who.text);
-    else
-        admin_append(text, ADMIN_CONFIG_NOTE_SIZE, "%s: %s from %s only on %s", row->name,
-                     row->value, source, who.text);
+        return admin_text("%s: not in force on %s: %s", row->name, who.text, row->refusal);
+    if (finding == PENDING)
+        return admin_text("%s: %s awaits a restart of %s", row->name, row->pending, who.text);
+    if (finding == OVERRIDDEN)
+        return admin_text(
+            "%s: %s from %s overrides the stored %s on %s", row->name, row->value, source,
+            cluster_config_get(&all->stored.lists[subject->program], row->name), who.text);
+    return admin_text("%s: %s from %s only on %s", row->name, row->value, source, who.text);
 }
 
 /* Adds a note for all processes of which the same is true, if process `first` is the first of them. */
@@ -128,9 +114,10 @@ static void note_row(const struct admin_config_processes *all, size_t first, enu
             return;
         subject_add(&subject, process);
     }
-    char *text = subject.count == 0 ? NULL : note_new(notes, row->name);
-    if (text != NULL)
-        write_note(all, finding, &subject, row, text);
+    if (subject.count == 0 || notes->count == ADMIN_CONFIG_NOTES_MAX)
+        return;
+    notes->names[notes->count] = row->name;
+    ADMIN_STORE(notes->texts[notes->count++], "%s", note_text(all, finding, &subject, row).text);
 }
 
 static void find_notes(const struct admin_config_processes *all, struct admin_config_notes *notes)

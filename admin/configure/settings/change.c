@@ -43,10 +43,10 @@ struct admin_outcome admin_settings_send(struct admin_view *view, struct admin_c
             return outcome;
         if (!admin_wait_next(&wait)) {
             outcome.status = TORC_TIMEOUT;
-            ADMIN_STORE(outcome.text,
-                        "the map has the change, but shard %u has not confirmed it. The shard "
-                        "takes the change as soon as it has a leader; %s says what is wrong",
-                        group->id, ADMIN_COMMAND("status"));
+            outcome.why =
+                admin_text("the map has the change, but shard %u has not confirmed it. The shard "
+                           "takes the change as soon as it has a leader; %s says what is wrong",
+                           group->id, ADMIN_COMMAND("status"));
             return outcome;
         }
     }

@@ -29,7 +29,7 @@ struct command {
     uint64_t database;
     bool detach;
     struct wire_index index;
-    char text[ADMIN_INDEX_TEXT_SIZE]; /* Describes `index`. */
+    struct admin_text shown; /* Describes `index`. */
 };
 
 static struct command the_command = {.database = NO_DATABASE};
@@ -45,7 +45,7 @@ static int index_read(struct command *command, const char *prefix)
     const char *flaw = admin_prefix_parse(prefix == NULL ? "" : prefix, &command->index);
     if (flaw != NULL)
         return admin_refuse("%s", flaw);
-    ADMIN_STORE(command->text, "%s", admin_index_text(&command->index).text);
+    command->shown = admin_index_text(&command->index);
     return 0;
 }
 
@@ -119,7 +119,7 @@ static int fill_await(struct command *command)
         if (at == indexes.definitions.count) /* The nodes that answer may lack the new map. */
             continue;
         if (admin_index_is_ready(&indexes, at)) {
-            fprintf(admin_out(), "The index of %s is ready.\n", command->text);
+            fprintf(admin_out(), "The index of %s is ready.\n", command->shown.text);
             return 0;
         }
         if (indexes.filled[at] > filled)
@@ -145,7 +145,7 @@ static int add(struct command *command)
                           "replace several; %s shows them",
                           WIRE_INDEXES_MAX, ADMIN_COMMAND("index list"));
     fprintf(admin_out(), is_new ? "New index: %s.\n" : "The cluster has the index of %s.\n",
-            command->text);
+            command->shown.text);
     admin_json_plan(admin_index_json(&command->index));
     if (is_new)
         overlap_warn(command);
@@ -199,16 +199,16 @@ int admin_index_add_main(int argc, char **argv)
 static int remove_index(struct command *command)
 {
     if (!map_has_index(command))
-        return admin_fail("the cluster has no index of %s; %s shows its indexes", command->text,
-                          ADMIN_COMMAND("index list"));
+        return admin_fail("the cluster has no index of %s; %s shows its indexes",
+                          command->shown.text, ADMIN_COMMAND("index list"));
     admin_json_plan(admin_index_json(&command->index));
     admin_harm(ADMIN_INTERRUPTS_CLIENTS,
-               "Scans that need the index of %s will read all keys again.", command->text);
+               "Scans that need the index of %s will read all keys again.", command->shown.text);
     if (!admin_agree("Remove the index?") || map_change(command, true /* removes */) != 0)
         return 1;
     fprintf(admin_out(),
             "The index of %s is removed. The shards delete its rows in the background.\n",
-            command->text);
+            command->shown.text);
     return 0;
 }
 

@@ -18,7 +18,7 @@
 #include "admin/client/view.h"
 #include "lib/base/version.h"
 
-enum { ASK_MS = 2000, PAUSE_MS = 100, TEXT_SIZE = 16384, TIMEOUT_MS_DEFAULT = 30000 };
+enum { ASK_MS = 2000, PAUSE_MS = 100, TIMEOUT_MS_DEFAULT = 30000 };
 
 /* ---- The levels of the nodes ---- */
 
@@ -50,40 +50,43 @@ static uint32_t highest_level(const struct admin_status *status)
 }
 
 /* Returns the highest level that the cluster can have with this node. If that is below `highest`,
- * adds the reason to the text. */
+ * adds a line to the obstacles. */
 static uint32_t node_judge(const struct admin_status *status, const struct cluster_map_node *named,
-                           uint32_t highest, char *text, size_t text_size)
+                           uint32_t highest, struct base_builder *obstacles)
 {
     const struct admin_status_node *node = admin_status_listed(status, named->id);
-    const char *line = text[0] == '\0' ? "" : "\n";
+    const char *line = obstacles->size == 0 ? "" : "\n";
     uint32_t from = level_of(status->map);
     if (node == NULL || node->report == NULL) {
-        admin_append(text, text_size,
-                     "%snode %u at %s %s: start it, with a torc of this version. If its data is "
-                     "lost, --without %u continues without it",
-                     line, named->id, named->address,
-                     node == NULL ? "does not answer" : node->reason, named->id);
+        base_builder_format(
+            obstacles,
+            "%snode %u at %s %s: start it, with a torc of this version. If its data is "
+            "lost, --without %u continues without it",
+            line, named->id, named->address, node == NULL ? "does not answer" : node->reason,
+            named->id);
         return from;
     }
     if (node->report->trouble[0] != '\0') {
-        admin_append(text, text_size,
-                     "%snode %u at %s takes part in nothing: %s. --without %u continues without it",
-                     line, named->id, named->address, node->report->trouble, named->id);
+        base_builder_format(
+            obstacles,
+            "%snode %u at %s takes part in nothing: %s. --without %u continues without it", line,
+            named->id, named->address, node->report->trouble, named->id);
         return from;
     }
     if (node->report->level_max < highest)
-        admin_append(text, text_size,
-                     "%snode %u at %s runs torc %s, which knows feature levels up to %u, and not "
-                     "level %u: stop it, install the newer torc there, and start it again",
-                     line, named->id, named->address, node->report->version,
-                     node->report->level_max, highest);
+        base_builder_format(
+            obstacles,
+            "%snode %u at %s runs torc %s, which knows feature levels up to %u, and not "
+            "level %u: stop it, install the newer torc there, and start it again",
+            line, named->id, named->address, node->report->version, node->report->level_max,
+            highest);
     return node->report->level_max;
 }
 
 /* The same for the routers that serve. An older one would go on serving, but without what the level promises. For
  * example, it would grant a right after its revocation was acknowledged. */
-static uint32_t routers_judge(const struct admin_status *status, uint32_t highest, char *text,
-                              size_t text_size)
+static uint32_t routers_judge(const struct admin_status *status, uint32_t highest,
+                              struct base_builder *obstacles)
 {
     struct admin_routers routers;
     uint32_t lowest = highest;
@@ -96,11 +99,11 @@ static uint32_t routers_judge(const struct admin_status *status, uint32_t highes
         if (level >= highest)
             continue;
         lowest = level < lowest ? (uint32_t)level : lowest;
-        admin_append(text, text_size,
-                     "%sthe router at %s runs torc %s, and nodes run level %u: install the newer "
-                     "torc there, and restart the router",
-                     text[0] == '\0' ? "" : "\n", router->address, router->report->version,
-                     highest);
+        base_builder_format(
+            obstacles,
+            "%sthe router at %s runs torc %s, and nodes run level %u: install the newer "
+            "torc there, and restart the router",
+            obstacles->size == 0 ? "" : "\n", router->address, router->report->version, highest);
     }
     admin_routers_free(&routers);
     return lowest;
@@ -108,22 +111,22 @@ static uint32_t routers_judge(const struct admin_status *status, uint32_t highes
 
 struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
                                               const struct admin_upgrade_options *options,
-                                              char *ret_text, size_t text_size)
+                                              struct base_builder *obstacles)
 {
     uint32_t from = level_of(status->map), highest = highest_level(status);
     struct admin_upgrade_plan plan = {.from = from, .to = highest};
-    ret_text[0] = '\0';
+    obstacles->size = 0;
     if (highest == from) /* Nothing would change, so no node has to answer. */
         return plan;
     for (size_t i = 0; i < status->map->node_count; i++) {
         const struct cluster_map_node *named = &status->map->nodes[i];
         if (is_left_out(options, named->id))
             continue;
-        uint32_t level = node_judge(status, named, highest, ret_text, text_size);
+        uint32_t level = node_judge(status, named, highest, obstacles);
         if (level < plan.to)
             plan.to = level;
     }
-    uint32_t routers_level = routers_judge(status, highest, ret_text, text_size);
+    uint32_t routers_level = routers_judge(status, highest, obstacles);
     if (routers_level < plan.to)
         plan.to = routers_level;
     if (plan.to < from || plan.to < TORC_LEVEL_SERVED) /* Below that, shard 0 elects no leader. */
@@ -138,8 +141,7 @@ struct raising {
     struct admin_caller *caller;
     const struct admin_status *status;
     const struct admin_upgrade_options *options;
-    char *text;
-    size_t text_size;
+    struct admin_error *error;
 };
 
 /* Has each node mark its stored data. */
@@ -158,11 +160,9 @@ static bool mark_all(struct raising *raising, uint32_t level)
                                   admin_change_level(level, true /* of_stored_data */), ASK_MS);
         } while ((outcome.status == TORC_BUSY || outcome.status == TORC_TIMEOUT) &&
                  admin_wait_next(&wait));
-        if (outcome.status != TORC_OK) {
-            admin_store(raising->text, raising->text_size, "node %u at %s: %s", node->id,
-                        node->address, outcome.text);
-            return false;
-        }
+        if (outcome.status != TORC_OK)
+            return ADMIN_FAIL_INTO(raising->error, "node %u at %s: %s", node->id, node->address,
+                                   outcome.why.text);
     }
     return true;
 }
@@ -176,8 +176,7 @@ static bool raise_to(struct raising *raising, uint32_t level)
     struct admin_change change = admin_change_level(level, false /* of_stored_data */);
     change.timeout_ms = now_ms < deadline_ms ? (unsigned)(deadline_ms - now_ms) : 1;
     const struct admin_outcome outcome = admin_change_send(raising->status->map, change);
-    admin_store(raising->text, raising->text_size, "%s", outcome.text);
-    return outcome.status == TORC_OK;
+    return outcome.status == TORC_OK || ADMIN_FAIL_INTO(raising->error, "%s", outcome.why.text);
 }
 
 /* Returns true if all nodes, except those left out, have a map of this level. */
@@ -202,8 +201,8 @@ static bool all_have(struct raising *raising, uint32_t level)
         all = node != NULL && node->report != NULL && node->report->level >= level &&
               node->report->map_version >= now.map->version;
         if (!all)
-            admin_store(
-                raising->text, raising->text_size,
+            ADMIN_FAIL_INTO(
+                raising->error,
                 "the cluster has feature level %u, and node %u at %s has not heard of it yet",
                 level, map->nodes[i].id, map->nodes[i].address);
     }
@@ -212,15 +211,12 @@ static bool all_have(struct raising *raising, uint32_t level)
 }
 
 bool admin_upgrade_raise(const struct admin_status *status, uint32_t level,
-                         const struct admin_upgrade_options *options, char *ret_text,
-                         size_t text_size)
+                         const struct admin_upgrade_options *options, struct admin_error *error)
 {
     struct raising raising = {.caller = admin_caller_new(&status->cluster),
                               .status = status,
                               .options = options,
-                              .text = ret_text,
-                              .text_size = text_size};
-    ret_text[0] = '\0';
+                              .error = error};
     /* Shard 0 of an old cluster may turn out to have no majority, and this version cannot recover it. So the first
      * marks leave the data to the previous release, which can. */
     bool raised = (!admin_level_is_old(status->map) || level == TORC_LEVEL_SERVED ||
@@ -239,7 +235,7 @@ struct upgrade {
     struct admin_upgrade_options options;
     struct admin_upgrade_plan plan;
     struct admin_view view;
-    char text[TEXT_SIZE]; /* Reasons why the level cannot be higher. */
+    struct base_builder obstacles; /* Reasons why the level cannot be higher. */
 };
 
 static void nodes_print(const struct upgrade *upgrade)
@@ -317,28 +313,29 @@ static bool is_agreed(const struct upgrade *upgrade)
  * supports. */
 static int upgrade_run(struct upgrade *upgrade)
 {
-    char why[TEXT_SIZE / 4] = "";
-    upgrade->plan = admin_upgrade_judge(&upgrade->view.status, &upgrade->options, upgrade->text,
-                                        sizeof(upgrade->text));
+    struct admin_error why = {};
+    upgrade->plan =
+        admin_upgrade_judge(&upgrade->view.status, &upgrade->options, &upgrade->obstacles);
+    const char *obstacles = admin_long_text(&upgrade->obstacles);
     if (!admin_is_json)
         nodes_print(upgrade);
     const struct admin_upgrade_plan *plan = &upgrade->plan;
     bool wanted = plan->to > plan->from, agreed = wanted && is_agreed(upgrade);
     if (admin_dry_run_has_stopped())
         return 1;
-    bool raised = agreed && admin_upgrade_raise(&upgrade->view.status, plan->to, &upgrade->options,
-                                                why, sizeof(why));
+    bool raised =
+        agreed && admin_upgrade_raise(&upgrade->view.status, plan->to, &upgrade->options, &why);
     if (admin_is_json) {
-        const char *problems = why[0] != '\0' && !raised ? why : upgrade->text;
+        const char *problems = why.text[0] != '\0' && !raised ? why.text : obstacles;
         json_print(upgrade, raised ? plan->to : plan->from, problems);
         return (wanted && !raised) || plan->held_up;
     }
     if (plan->held_up)
-        admin_fail("these processes are in the way of a higher level:\n%s", upgrade->text);
+        admin_fail("these processes are in the way of a higher level:\n%s", obstacles);
     if (agreed && !raised)
         return admin_fail("the level is not raised everywhere: %s; run the same command again, "
                           "which continues from there",
-                          why);
+                          why.text);
     if (wanted && !agreed)
         return 1;
     if (raised)
@@ -376,6 +373,7 @@ static int without_read(const struct admin_texts *names, struct upgrade *upgrade
 int admin_upgrade_main(int argc, char **argv)
 {
     static struct upgrade upgrade;
+    upgrade.obstacles = base_builder_empty(base_allocator_system());
     struct admin_target_options where = {NULL, NULL};
     struct admin_texts without = {.count = 0};
     uint64_t timeout_ms = TIMEOUT_MS_DEFAULT;
@@ -423,6 +421,7 @@ int admin_upgrade_main(int argc, char **argv)
         code = 2;
     if (code == 0)
         code = upgrade_run(&upgrade);
+    base_builder_fini(&upgrade.obstacles);
     admin_view_close(&upgrade.view);
     return code;
 }

@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "admin/cli/error.h"
 #include "admin/client/status.h"
 
 struct admin_upgrade_plan {
@@ -30,17 +31,16 @@ struct admin_upgrade_options {
     uint64_t deadline_ms;
 };
 
-/* Decides what is possible, from the answers of the nodes in the map. *ret_text names each node or router
- * that prevents a higher level, with a remedy, one per line, or is "". */
+/* Decides what is possible, from the answers of the nodes in the map. `obstacles` names each node or router
+ * that prevents a higher level, with a remedy, one per line, or is empty. */
 struct admin_upgrade_plan admin_upgrade_judge(const struct admin_status *status,
                                               const struct admin_upgrade_options *options,
-                                              char *ret_text, size_t text_size);
+                                              struct base_builder *obstacles);
 
 /* Raises the level as the plan says, and waits until every node has it. Returns false if that
- * fails, with the reason in *ret_text. */
+ * fails, with the reason in `error`. */
 bool admin_upgrade_raise(const struct admin_status *status, uint32_t level,
-                         const struct admin_upgrade_options *options, char *ret_text,
-                         size_t text_size);
+                         const struct admin_upgrade_options *options, struct admin_error *error);
 
 /* The main function of the command. */
 int admin_upgrade_main(int argc, char **argv);

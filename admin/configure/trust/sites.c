@@ -20,16 +20,15 @@ uint64_t admin_sites_own(const char *profile)
                : 0;
 }
 
-/* `error` is empty, unless the file exists and cannot be read. */
-static size_t ids_read(const char *profile, char error[NET_KEY_ERROR_SIZE],
-                       struct wire_id ret_ids[ADMIN_SITES_MAX])
+/* admin_why is empty, unless the file exists and cannot be read. */
+static size_t ids_read(const char *profile, struct wire_id ret_ids[ADMIN_SITES_MAX])
 {
     static struct net_small_file file;
     size_t count = 0;
     enum torc_status status =
-        net_small_file_read_text(admin_path(profile, "sites").text, error, &file);
+        net_small_file_read_text(admin_path(profile, "sites").text, admin_why, &file);
     if (status == TORC_OK || status == TORC_NOT_FOUND)
-        error[0] = '\0';
+        admin_why[0] = '\0';
     if (status != TORC_OK)
         return 0;
     for (struct base_bytes rest = base_bytes_of(file.bytes, file.size);
@@ -43,7 +42,7 @@ static size_t ids_read(const char *profile, char error[NET_KEY_ERROR_SIZE],
 size_t admin_sites_read(const char *profile, uint64_t ret_tags[ADMIN_SITES_MAX])
 {
     struct wire_id ids[ADMIN_SITES_MAX];
-    size_t count = ids_read(profile, admin_why, ids);
+    size_t count = ids_read(profile, ids);
     if (admin_why[0] != '\0')
         fprintf(stderr, "warning: the other sites are unknown: %s\n", admin_why);
     for (size_t i = 0; i < count; i++)
@@ -62,11 +61,11 @@ bool admin_sites_has(const char *profile, uint64_t tag)
 }
 
 bool admin_sites_add(const char *profile, const uint8_t id[NET_CLUSTER_ID_SIZE],
-                     const struct net_file_owner *owner, char error[NET_KEY_ERROR_SIZE])
+                     const struct net_file_owner *owner)
 {
     struct wire_id ids[ADMIN_SITES_MAX + 1];
-    size_t count = ids_read(profile, error, ids);
-    if (error[0] != '\0') /* A new file would lose its sites. */
+    size_t count = ids_read(profile, ids);
+    if (admin_why[0] != '\0') /* A new file would lose its sites. */
         return false;
     if (admin_sites_has(profile, admin_sites_tag(id)))
         return true;
@@ -77,7 +76,7 @@ bool admin_sites_add(const char *profile, const uint8_t id[NET_CLUSTER_ID_SIZE],
         base_builder_format(&text, "%s\n", admin_id_text(ids[i].bytes, NET_CLUSTER_ID_SIZE).text);
     enum torc_status status =
         net_small_file_replace(admin_path(profile, "sites").text, base_builder_bytes(&text),
-                               S_IRUSR | S_IWUSR, owner, error);
+                               S_IRUSR | S_IWUSR, owner, admin_why);
     base_builder_fini(&text);
     return status == TORC_OK;
 }

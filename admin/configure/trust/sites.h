@@ -25,9 +25,9 @@ uint64_t admin_sites_own(const char *profile);
 /* Returns the number of the other clusters. */
 size_t admin_sites_read(const char *profile, uint64_t ret_tags[ADMIN_SITES_MAX]);
 bool admin_sites_has(const char *profile, uint64_t tag);
-/* Adds the cluster unless the file has it. `owner` may be NULL. False: `error` says what is wrong. */
+/* Adds the cluster unless the file has it. `owner` may be NULL. False: admin_why says what is wrong. */
 bool admin_sites_add(const char *profile, const uint8_t id[NET_CLUSTER_ID_SIZE],
-                     const struct net_file_owner *owner, char error[NET_KEY_ERROR_SIZE]);
+                     const struct net_file_owner *owner);
 
 /* Looks for the profile of a cluster in the directory that has `profile`. Of several copies, it takes the one whose
  * ca.crt has changed last. */

@@ -376,7 +376,7 @@ static bool load_manifest(const char *dir, json_error_t *error, json_t **ret_jso
                                             JSON_REJECT_DUPLICATES, error)
                                : NULL;
     if (status == ADMIN_OBJECTS_FAILED)
-        admin_fail("%s", objects->failure);
+        admin_fail("%s", objects->failure.text);
     else if (bytes.size == 0)
         ADMIN_STORE(error->text,
                     status == ADMIN_OBJECTS_OK ? "the backup is being deleted" : "it is missing");
@@ -613,7 +613,7 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
          reader.seen.timed_hashes != manifest->timed_hashes))
         flaw = "it is not the file that " MANIFEST " describes";
     if (flaw != NULL && reader.file == NULL)
-        admin_download_describe(&reader.download, reader.seen.bytes, path, sizeof(path));
+        ADMIN_STORE(path, "%s", admin_download_describe(&reader.download, reader.seen.bytes).text);
     if (flaw != NULL && flaw[0] != '\0')
         admin_fail("%s is damaged after byte %" PRIu64 ": %s; use another copy of the backup", path,
                    reader.seen.bytes, flaw);

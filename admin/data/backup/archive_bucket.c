@@ -20,9 +20,10 @@ static bool is_interrupted(void *context)
 
 struct admin_objects *admin_bucket_open(const char *location)
 {
-    struct admin_objects *objects = admin_objects_open(location, false, admin_why);
+    struct admin_error failure;
+    struct admin_objects *objects = admin_objects_open(location, false, &failure);
     if (objects == NULL)
-        admin_fail("%s", admin_why);
+        admin_fail("%s", failure.text);
     else
         objects->is_cancelled = is_interrupted; /* A command that catches Ctrl-C must still stop. */
     return objects;
@@ -32,7 +33,7 @@ bool admin_bucket_get(const char *location, const char *name, struct base_builde
 {
     struct admin_objects *objects = admin_bucket_open(location);
     bool good = objects != NULL && (admin_objects_get(objects, name, bytes) == ADMIN_OBJECTS_OK ||
-                                    admin_fail_false("%s", objects->failure));
+                                    admin_fail_false("%s", objects->failure.text));
     admin_objects_close(objects);
     return good;
 }
@@ -75,7 +76,7 @@ static enum admin_bucket_state state_of(struct admin_objects *objects)
     if (admin_objects_list(objects, (struct admin_objects_query){0}, note_state, &state) ==
         ADMIN_OBJECTS_OK)
         return state;
-    admin_fail("%s", objects->failure);
+    admin_fail("%s", objects->failure.text);
     return ADMIN_BUCKET_UNREADABLE;
 }
 
@@ -155,7 +156,7 @@ bool admin_bucket_delete(const char *location, enum admin_bucket_state state)
     bool good = marked == ADMIN_OBJECTS_EXISTS ||
                 (marked == ADMIN_OBJECTS_OK && delete_data(objects, NULL, NULL) &&
                  admin_objects_delete(objects, ADMIN_ARCHIVE_MANIFEST) == ADMIN_OBJECTS_OK) ||
-                admin_fail_false("%s", objects->failure);
+                admin_fail_false("%s", objects->failure.text);
     admin_objects_close(objects);
     return good;
 }
@@ -178,9 +179,9 @@ bool admin_upload_open(struct admin_upload *upload, const char *location)
     enum admin_objects_fitness fitness = store_test(upload->objects);
     upload->is_unreadable = fitness == ADMIN_OBJECTS_UNTESTED;
     if (upload->is_unreadable)
-        return admin_fail_false("%s", upload->objects->failure);
+        return admin_fail_false("%s", upload->objects->failure.text);
     if (fitness != ADMIN_OBJECTS_KEEPS_CONDITION)
-        admin_warn("%s. Run only one backup at a time there", upload->objects->failure);
+        admin_warn("%s. Run only one backup at a time there", upload->objects->failure.text);
     return true;
 }
 
@@ -188,7 +189,7 @@ static bool put(struct admin_upload *upload, const char *name, struct base_bytes
 {
     upload->object_count++;
     return admin_objects_put(upload->objects, name, bytes) == ADMIN_OBJECTS_OK ||
-           admin_fail_false("%s", upload->objects->failure);
+           admin_fail_false("%s", upload->objects->failure.text);
 }
 
 bool admin_upload_users(struct admin_upload *upload, struct base_bytes users)
@@ -231,7 +232,7 @@ static bool is_still_whole(struct admin_upload *upload)
     uint64_t count = 0;
     const struct admin_objects_query own = {.prefix = upload->folder};
     if (admin_objects_list(upload->objects, own, count_one, &count) != ADMIN_OBJECTS_OK)
-        return admin_fail_false("%s", upload->objects->failure);
+        return admin_fail_false("%s", upload->objects->failure.text);
     if (count == upload->object_count)
         return true;
     admin_fail("%s has lost objects while the backup was written", upload->objects->location);
@@ -250,16 +251,16 @@ bool admin_upload_finish(struct admin_upload *upload, struct base_bytes manifest
                    objects->location);
     else if (status == ADMIN_OBJECTS_UNKNOWN)
         admin_fail("%s. The command `backup` with --check says whether the backup is complete",
-                   objects->failure);
+                   objects->failure.text);
     else if (status != ADMIN_OBJECTS_OK)
-        admin_fail("%s", objects->failure);
+        admin_fail("%s", objects->failure.text);
     if (status != ADMIN_OBJECTS_OK)
         return false;
     objects->is_cancelled = NULL; /* The backup exists now, so it is too late to interrupt it. */
     if (!is_still_whole(upload))
         return false;
     if (!delete_data(objects, NULL, upload->folder))
-        admin_warn("objects of an unfinished backup may stay: %s", objects->failure);
+        admin_warn("objects of an unfinished backup may stay: %s", objects->failure.text);
     return true;
 }
 
@@ -268,7 +269,8 @@ void admin_upload_close(struct admin_upload *upload)
     if (upload->object_count > 0 && !upload->may_be_finished) {
         upload->objects->is_cancelled = NULL;
         if (!delete_data(upload->objects, upload->folder, NULL))
-            admin_warn("objects of the unfinished backup may stay: %s", upload->objects->failure);
+            admin_warn("objects of the unfinished backup may stay: %s",
+                       upload->objects->failure.text);
     }
     admin_objects_close(upload->objects);
     base_builder_fini(&upload->piece);
@@ -283,7 +285,7 @@ static bool fetch_piece(struct admin_download *download)
     const struct admin_text name =
         piece_name(download->folder, download->at / ADMIN_BUCKET_PIECE_SIZE);
     if (admin_objects_get(download->objects, name.text, &download->piece) != ADMIN_OBJECTS_OK)
-        return admin_fail_false("%s", download->objects->failure);
+        return admin_fail_false("%s", download->objects->failure.text);
     if (download->piece.size != size)
         admin_fail("%s/%s is damaged: it has %zu bytes instead of %" PRIu64
                    "; use another copy of the backup",
@@ -307,15 +309,15 @@ bool admin_download_read(struct admin_download *download, uint8_t *to, size_t si
     return true;
 }
 
-void admin_download_describe(const struct admin_download *download, uint64_t first, char *text,
-                             size_t text_size)
+struct admin_text admin_download_describe(const struct admin_download *download, uint64_t first)
 {
     uint64_t last = (download->at - (download->at > 0)) / ADMIN_BUCKET_PIECE_SIZE;
     first = first / ADMIN_BUCKET_PIECE_SIZE < last ? first / ADMIN_BUCKET_PIECE_SIZE : last;
-    admin_store(text, text_size, "%s/%s", download->objects->location,
-                piece_name(download->folder, first).text);
+    struct admin_text text =
+        admin_text("%s/%s", download->objects->location, piece_name(download->folder, first).text);
     if (first < last)
-        admin_append(text, text_size, ", or an object after it up to number %" PRIu64 ",", last);
+        admin_text_add(&text, ", or an object after it up to number %" PRIu64 ",", last);
+    return text;
 }
 
 void admin_download_close(struct admin_download *download)

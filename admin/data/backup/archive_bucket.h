@@ -72,8 +72,7 @@ struct admin_download {
 /* Reads exactly `size` bytes, which must be left. */
 bool admin_download_read(struct admin_download *download, uint8_t *to, size_t size);
 /* Names the objects that hold the bytes from `first` to the last one read. */
-void admin_download_describe(const struct admin_download *download, uint64_t first, char *text,
-                             size_t text_size);
+struct admin_text admin_download_describe(const struct admin_download *download, uint64_t first);
 void admin_download_close(struct admin_download *download);
 
 #endif /* TORC_ADMIN_DATA_BACKUP_ARCHIVE_BUCKET_H */

@@ -37,7 +37,7 @@ struct backup {
     struct admin_view view;
     struct admin_cut *cut; /* Only during a try. */
     /* These describe the last try. */
-    char failure[CUT_FAILURE_SIZE];
+    struct admin_error failure;
     uint64_t held_ms; /* 0: it has taken no cut. */
     bool is_busy, lacks_sums;
     struct admin_archive archive;
@@ -96,7 +96,7 @@ static int copy_users(struct backup *backup)
     if (map != NULL && admin_access_read_users(map, &record))
         code = admin_archive_set_users(&backup->archive, &record) ? 0 : 1;
     else
-        ADMIN_STORE(backup->failure, "no node has sent the users");
+        ADMIN_FAIL_INTO(&backup->failure, "no node has sent the users");
     access_record_fini(&record);
     return code;
 }
@@ -105,7 +105,7 @@ static int copy_users(struct backup *backup)
 static int copy_keys(struct backup *backup, const struct admin_cut_result *taken)
 {
     unsigned vnode_bits = admin_cut_map(backup->cut)->vnode_bits;
-    struct cut_failure failure;
+    struct admin_error failure;
     struct copying copying = {
         .keys = {.vnode_bits = vnode_bits,
                  .spool.dir = backup->temp_dir != NULL ? backup->temp_dir : backup->dir,
@@ -121,9 +121,9 @@ static int copy_keys(struct backup *backup, const struct admin_cut_result *taken
     admin_extract_forget(&copying.keys);
     if (good)
         return 0;
-    ADMIN_STORE(backup->failure, "%s",
-                copying.keys.flaw != NULL ? copying.keys.flaw : failure.text);
-    return backup->failure[0] != '\0' ? TRY_AGAIN : 1;
+    ADMIN_FAIL_INTO(&backup->failure, "%s",
+                    copying.keys.flaw != NULL ? copying.keys.flaw : failure.text);
+    return backup->failure.text[0] != '\0' ? TRY_AGAIN : 1;
 }
 
 /* A cluster that a promotion has closed has all its keys, and nobody else has its last writes. */
@@ -155,11 +155,11 @@ static int copy(struct backup *backup)
         return 1;
     const struct admin_cut_result *result =
         admin_cut_take(backup->cut, (struct admin_cut_wish){.hold_ms = ADMIN_HOLD_MS_MAX});
-    backup->is_busy = result->outcome == ADMIN_CUT_LONG_COMMIT;
-    ADMIN_STORE(backup->failure, "%s", result->failure);
-    int code = result->outcome == ADMIN_CUT_TAKEN    ? copy_keys(backup, result)
-               : result->outcome == ADMIN_CUT_DENIED ? admin_fail("%s", result->failure)
-                                                     : TRY_AGAIN;
+    backup->is_busy = result->failure.kind == ADMIN_CUT_LONG_COMMIT;
+    backup->failure = result->failure;
+    int code = result->failure.kind == ADMIN_CUT_TAKEN    ? copy_keys(backup, result)
+               : result->failure.kind == ADMIN_CUT_DENIED ? admin_fail("%s", result->failure.text)
+                                                          : TRY_AGAIN;
     admin_cut_free(backup->cut);
     backup->cut = NULL;
     if (code == 0 && was_taken(backup))
@@ -203,9 +203,9 @@ static int make(struct backup *backup)
         busy_tries += backup->is_busy;
         if (tries - busy_tries == TRIES_MAX || busy_tries == BUSY_TRIES_MAX)
             return admin_fail("no backup was made in %d tries: %s. %s may say more", tries,
-                              backup->failure, ADMIN_COMMAND("status"));
+                              backup->failure.text, ADMIN_COMMAND("status"));
         if (!backup->is_busy || busy_tries == 1)
-            fprintf(stderr, "beginning again: %s\n", backup->failure);
+            fprintf(stderr, "beginning again: %s\n", backup->failure.text);
         admin_wait_delay(RETRY_PAUSE_MS);
         admin_view_refresh(&backup->view);
     }

@@ -20,7 +20,7 @@ static bool take_part(void *context, const struct admin_record *part)
 
 static bool take_collection(struct admin_extracted_keys *keys, const struct admin_record *record)
 {
-    static char flaw[224];
+    static struct admin_text flaw;
     char name[96];
     unsigned bits = keys->vnode_bits;
     keys->pages_token =
@@ -30,12 +30,12 @@ static bool take_collection(struct admin_extracted_keys *keys, const struct admi
     if (status != TORC_DAMAGED)
         return status == TORC_OK;
     struct base_key key = base_key_read(record->key);
-    snprintf(flaw, sizeof(flaw),
-             "the collection %s in database %u is damaged, or its restore has not ended; delete "
-             "that key",
-             base_log_quote(name, sizeof(name), (const char *)key.name.data, key.name.size),
-             key.database);
-    keys->flaw = flaw;
+    flaw = admin_text(
+        "the collection %s in database %u is damaged, or its restore has not ended; delete "
+        "that key",
+        base_log_quote(name, sizeof(name), (const char *)key.name.data, key.name.size),
+        key.database);
+    keys->flaw = flaw.text;
     return false;
 }
 

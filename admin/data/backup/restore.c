@@ -189,11 +189,11 @@ static bool is_new_cluster(const struct restore *restore, uint64_t count)
 /* Limits cannot change under the mark. The old writer would still know the old ones. */
 static int settings_copy(struct restore *restore)
 {
-    struct admin_text text;
+    struct admin_error error;
     uint64_t version = restore->view.map.settings.version;
-    if (!admin_settings_copy(&restore->manifest.settings, &restore->view, restore->way, &text))
+    if (!admin_settings_copy(&restore->manifest.settings, &restore->view, restore->way, &error))
         return admin_fail("the source's settings cannot be copied, so no key was restored: %s",
-                          text.text);
+                          error.text);
     if (version == restore->view.map.settings.version)
         return 0;
     admin_writer_free(restore->writer);

@@ -110,7 +110,7 @@ static bool list_bucket(const char *parent, struct names *names)
     bool good = admin_objects_list(objects, (struct admin_objects_query){.folders = true}, add_name,
                                    names) == ADMIN_OBJECTS_OK;
     if (!good)
-        admin_fail("%s", objects->failure);
+        admin_fail("%s", objects->failure.text);
     admin_objects_close(objects);
     return good;
 }

@@ -85,15 +85,15 @@ void admin_settings_plan(const struct admin_saved_settings *source, const struct
 
 /* ---- The changes of the map ---- */
 
-static bool store(struct admin_view *view, struct admin_change change, struct admin_text *ret_text)
+static bool store(struct admin_view *view, struct admin_change change, struct admin_error *error)
 {
     const struct admin_outcome outcome = admin_settings_send(view, change);
-    return outcome.status == TORC_OK || ADMIN_FAIL_INTO(ret_text->text, "%s", outcome.text);
+    return outcome.status == TORC_OK || ADMIN_FAIL_INTO(error, "%s", outcome.why.text);
 }
 
 /* Stores the routers' settings that `others` lacks or has with another value, or unsets those that it lacks. */
 static bool list_store(struct admin_saved_list *list, const struct admin_saved_list *others,
-                       bool unsets, struct admin_view *view, struct admin_text *ret_text)
+                       bool unsets, struct admin_view *view, struct admin_error *error)
 {
     struct admin_config_edit edits[CLUSTER_CONFIG_SETTINGS_MAX];
     size_t count = 0;
@@ -104,16 +104,16 @@ static bool list_store(struct admin_saved_list *list, const struct admin_saved_l
                 (struct admin_config_edit){CLUSTER_FOR_ROUTERS, list->settings[i], unsets};
     }
     return count == 0 ||
-           store(view, admin_change_config(edits, count, view->map.config.version), ret_text);
+           store(view, admin_change_config(edits, count, view->map.config.version), error);
 }
 
 /* Adds or removes the indexes that `others` lacks. */
 static bool indexes_store(const struct wire_indexes *indexes, const struct wire_indexes *others,
-                          bool removes, struct admin_view *view, struct admin_text *ret_text)
+                          bool removes, struct admin_view *view, struct admin_error *error)
 {
     for (uint32_t i = 0; i < indexes->count; i++) {
         if (wire_indexes_find(others, &indexes->list[i]) == others->count &&
-            !store(view, admin_change_index(&indexes->list[i], removes), ret_text))
+            !store(view, admin_change_index(&indexes->list[i], removes), error))
             return false;
     }
     return true;
@@ -121,7 +121,7 @@ static bool indexes_store(const struct wire_indexes *indexes, const struct wire_
 
 /* Removals come first, since a list may be full. */
 bool admin_settings_copy(const struct admin_saved_settings *source, struct admin_view *view,
-                         enum admin_settings_way way, struct admin_text *ret_text)
+                         enum admin_settings_way way, struct admin_error *error)
 {
     static struct admin_saved_settings own, planned;
     struct admin_saved_list *before = &own.lists[CLUSTER_FOR_ROUTERS];
@@ -130,17 +130,17 @@ bool admin_settings_copy(const struct admin_saved_settings *source, struct admin
     admin_settings_plan(source, &view->map, way, &planned);
     for (size_t i = 0; i < BASE_DATABASES_MAX; i++) {
         if (planned.quotas[i] != own.quotas[i] &&
-            !store(view, admin_change_quota((uint8_t)i, planned.quotas[i]), ret_text))
+            !store(view, admin_change_quota((uint8_t)i, planned.quotas[i]), error))
             return false;
     }
     bool has_limits = memcmp(&planned.limits, &own.limits, sizeof(own.limits)) == 0 &&
                       planned.string_size_max == view->map.settings.string_size_max;
     return (has_limits ||
-            store(view, admin_change_limits(&planned.limits, planned.string_size_max), ret_text)) &&
+            store(view, admin_change_limits(&planned.limits, planned.string_size_max), error)) &&
            (planned.keyspace_events == view->map.keyspace_events ||
-            store(view, admin_change_keyspace_events(planned.keyspace_events), ret_text)) &&
-           list_store(before, after, true /* unsets */, view, ret_text) &&
-           list_store(after, before, false /* unsets */, view, ret_text) &&
-           indexes_store(&own.indexes, &planned.indexes, true /* removes */, view, ret_text) &&
-           indexes_store(&planned.indexes, &own.indexes, false /* removes */, view, ret_text);
+            store(view, admin_change_keyspace_events(planned.keyspace_events), error)) &&
+           list_store(before, after, true /* unsets */, view, error) &&
+           list_store(after, before, false /* unsets */, view, error) &&
+           indexes_store(&own.indexes, &planned.indexes, true /* removes */, view, error) &&
+           indexes_store(&planned.indexes, &own.indexes, false /* removes */, view, error);
 }

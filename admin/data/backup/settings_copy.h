@@ -7,6 +7,7 @@
 #ifndef TORC_ADMIN_DATA_BACKUP_SETTINGS_COPY_H
 #define TORC_ADMIN_DATA_BACKUP_SETTINGS_COPY_H
 
+#include "admin/cli/error.h"
 #include "admin/client/view.h"
 #include "admin/data/points/settings.h"
 
@@ -20,10 +21,10 @@ enum admin_settings_way {
 /* Gets the settings that the map would have after a copy. */
 void admin_settings_plan(const struct admin_saved_settings *source, const struct cluster_map *map,
                          enum admin_settings_way way, struct admin_saved_settings *ret_planned);
-/* Sends nothing if the view's map has these settings already. It prints nothing. False: ret_text says what is wrong,
+/* Sends nothing if the view's map has these settings already. It prints nothing. False: error says what is wrong,
  * and some settings may be copied. */
 bool admin_settings_copy(const struct admin_saved_settings *source, struct admin_view *view,
-                         enum admin_settings_way way, struct admin_text *ret_text) TORC_MUST_CHECK;
+                         enum admin_settings_way way, struct admin_error *error) TORC_MUST_CHECK;
 
 /* Returns the length up to which strings may grow under these settings. */
 uint32_t admin_settings_string_size_max(const struct admin_saved_settings *settings);

@@ -261,8 +261,9 @@ static int apply(const struct plan *plan, const struct cluster_map *map)
         users[edit.set_count++] = (struct access_user){base_bytes_text(ACL_DEFAULT_NAME),
                                                        base_builder_bytes(&plan->rules)};
     const struct admin_outcome outcome = admin_access_send(map, edit, &version);
-    return outcome.status == TORC_OK ? 0
-                                     : admin_fail("the users are not restored: %s", outcome.text);
+    return outcome.status == TORC_OK
+               ? 0
+               : admin_fail("the users are not restored: %s", outcome.why.text);
 }
 
 int admin_backup_users_restore(const struct admin_backup_users *wish, const struct cluster_map *map)

@@ -35,8 +35,8 @@ struct admin_writer {
     struct batch batches[BATCHES_MAX], *open;
     size_t count, size; /* These sum up the batches that are not free. */
     struct admin_patience patience;
-    uint64_t version;          /* The collection that is being written in parts has it now. */
-    struct admin_text failure; /* Empty: there is none. */
+    uint64_t version; /* The collection that is being written in parts has it now. */
+    struct admin_error failure;
 };
 
 struct admin_writer *admin_writer_new(const struct admin_view *view)
@@ -74,17 +74,17 @@ static void on_reply(void *context, const struct torc_reply *reply)
     for (size_t i = 0; i < torc_request_count(batch->request); i++) {
         const struct torc_result *result = torc_reply_result(reply, i);
         if (batch->is_part && result != NULL && result->status == TORC_INVALID)
-            ADMIN_FAIL_FIRST(writer->failure.text,
-                             "a collection has changed between two of its parts");
+            ADMIN_FAIL_INTO(admin_if_first(&writer->failure),
+                            "a collection has changed between two of its parts");
         else if (batch->is_part && result != NULL)
             writer->version = result->version;
         if (result == NULL || result->status != TORC_OK)
-            ADMIN_FAIL_FIRST(writer->failure.text, "%s",
-                             status == TORC_LOADING
-                                 ? "another command has opened the cluster to clients"
-                             : result == NULL && torc_reply_text(reply)[0] != '\0'
-                                 ? torc_reply_text(reply)
-                                 : torc_status_text(result == NULL ? status : result->status));
+            ADMIN_FAIL_INTO(admin_if_first(&writer->failure), "%s",
+                            status == TORC_LOADING
+                                ? "another command has opened the cluster to clients"
+                            : result == NULL && torc_reply_text(reply)[0] != '\0'
+                                ? torc_reply_text(reply)
+                                : torc_status_text(result == NULL ? status : result->status));
     }
     writer->patience.since_ms = admin_now_ms();
     writer->count--;
@@ -104,7 +104,7 @@ static void batch_send(struct admin_writer *writer, struct batch *batch)
     enum torc_status status = torc_submit(writer->torc, batch->request, &options, on_reply, batch);
     batch->is_sent = status == TORC_OK;
     if (status != TORC_OK && status != TORC_BUSY)
-        ADMIN_FAIL_FIRST(writer->failure.text, "%s", torc_status_text(status));
+        ADMIN_FAIL_INTO(admin_if_first(&writer->failure), "%s", torc_status_text(status));
 }
 
 /* Sends all batches that are due, and waits until at most `count_max` are left. */
@@ -127,7 +127,8 @@ static bool flush(struct admin_writer *writer, size_t count_max)
         torc_dispatch(writer->torc, 0);
         now_ms = admin_now_ms();
         if (!admin_patience_lasts(&writer->patience, now_ms))
-            ADMIN_FAIL_FIRST(writer->failure.text, "it has acknowledged nothing for a minute");
+            ADMIN_FAIL_INTO(admin_if_first(&writer->failure),
+                            "it has acknowledged nothing for a minute");
     }
     return writer->failure.text[0] == '\0' ||
            admin_fail_false("the cluster takes no more keys: %s; %s may say more",

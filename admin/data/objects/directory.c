@@ -57,8 +57,8 @@ static bool is_missing(const struct admin_objects *objects)
 static enum admin_objects_status cannot_be(struct admin_objects *objects, const char *name,
                                            const char *verb)
 {
-    return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, name, "cannot be %s: %s", verb,
-                              strerror(errno));
+    return ADMIN_FAIL_AS(ADMIN_OBJECTS_FAILED, &objects->failure, "%s cannot be %s: %s",
+                         admin_object_path(objects, name).text, verb, strerror(errno));
 }
 
 /* ---- Writing ---- */
@@ -187,8 +187,8 @@ static enum admin_objects_status put(struct admin_objects *objects, const char *
     if (status == ADMIN_OBJECTS_FAILED)
         remove_empty_folders(objects, name);
     else if (!sync_folders(objects, path))
-        status = admin_objects_fail(objects, ADMIN_OBJECTS_UNKNOWN, name, "cannot be synced: %s",
-                                    strerror(errno));
+        status = ADMIN_FAIL_AS(ADMIN_OBJECTS_UNKNOWN, &objects->failure, "%s cannot be synced: %s",
+                               admin_object_path(objects, name).text, strerror(errno));
     return status;
 }
 
@@ -199,9 +199,9 @@ static enum admin_objects_status remove_object(struct admin_objects *objects, co
         return cannot_be(objects, name, "deleted");
     go_up(objects, path);
     if (!base_directory_sync(path) && !is_missing(objects))
-        return admin_objects_fail(objects, ADMIN_OBJECTS_UNKNOWN, name,
-                                  "is deleted, but its directory cannot be synced: %s",
-                                  strerror(errno));
+        return ADMIN_FAIL_AS(ADMIN_OBJECTS_UNKNOWN, &objects->failure,
+                             "%s is deleted, but its directory cannot be synced: %s",
+                             admin_object_path(objects, name).text, strerror(errno));
     remove_empty_folders(objects, name);
     return ADMIN_OBJECTS_OK;
 }
@@ -217,8 +217,9 @@ static enum admin_objects_status read_file(struct admin_objects *objects, const 
     if (!S_ISREG(facts.st_mode))
         return ADMIN_OBJECTS_NOT_FOUND;
     if (facts.st_size > ADMIN_OBJECT_SIZE_MAX)
-        return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, name,
-                                  "cannot be read: it is larger than any object");
+        return ADMIN_FAIL_AS(ADMIN_OBJECTS_FAILED, &objects->failure,
+                             "%s cannot be read: it is larger than any object",
+                             admin_object_path(objects, name).text);
     size_t size = (size_t)facts.st_size < size_max ? (size_t)facts.st_size : size_max;
     base_builder_reserve(bytes, size);
     return base_read_all(fd, bytes->data, size, &bytes->size) ? ADMIN_OBJECTS_OK
@@ -409,7 +410,7 @@ static struct admin_objects *handle_of(const char *path, size_t size)
 }
 
 struct admin_objects *admin_objects_directory(const char *path, bool may_create,
-                                              char failure[ADMIN_OBJECTS_FAILURE_SIZE])
+                                              struct admin_error *failure)
 {
     size_t size = strlen(path);
     int fd = -1;
@@ -418,8 +419,8 @@ struct admin_objects *admin_objects_directory(const char *path, bool may_create,
         (!may_create || mkdir(path, 0700) == 0 || errno == EEXIST))
         fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
-        snprintf(failure, ADMIN_OBJECTS_FAILURE_SIZE, "%.512s cannot be %s: %s", path,
-                 may_create ? "written" : "read", strerror(errno));
+        ADMIN_FAIL_INTO(failure, "%.512s cannot be %s: %s", path, may_create ? "written" : "read",
+                        strerror(errno));
         return NULL;
     }
     close(fd);

@@ -1,9 +1,7 @@
 #include "admin/data/objects/objects.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/text.h"
 #include "lib/base/assert.h"
 
 enum { LOCATION_SHOWN_MAX = 300 }; /* Leaves room for the name and the reason. */
@@ -19,24 +17,18 @@ bool admin_object_name_is_valid(const char *name)
     return !begins_part && strlen(name) < ADMIN_OBJECT_NAME_SIZE;
 }
 
-enum admin_objects_status admin_objects_fail(struct admin_objects *objects,
-                                             enum admin_objects_status status, const char *name,
-                                             const char *format, ...)
+struct admin_text admin_object_path(const struct admin_objects *objects, const char *name)
 {
-    ADMIN_STORE(objects->failure, "%.*s%s%.*s ", LOCATION_SHOWN_MAX, objects->location,
-                name[0] != '\0' ? "/" : "", ADMIN_OBJECT_NAME_SIZE, name);
-    size_t size = strlen(objects->failure);
-    ADMIN_FORMAT_SIZED(objects->failure + size, sizeof(objects->failure) - size, format);
-    return status;
+    return admin_text("%.*s%s%.*s", LOCATION_SHOWN_MAX, objects->location,
+                      name[0] != '\0' ? "/" : "", ADMIN_OBJECT_NAME_SIZE, name);
 }
 
 /* Names may come from the contents of other objects, so a bad one is a failure and no assertion. */
 static bool check_name(struct admin_objects *objects, const char *name)
 {
-    bool is_valid = admin_object_name_is_valid(name);
-    if (!is_valid)
-        admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, name, "is no valid name of an object");
-    return is_valid;
+    return admin_object_name_is_valid(name) ||
+           ADMIN_FAIL_INTO(&objects->failure, "%s is no valid name of an object",
+                           admin_object_path(objects, name).text);
 }
 
 struct admin_objects *admin_objects_twin(struct admin_objects *objects)
@@ -56,12 +48,14 @@ static enum admin_objects_status put(struct admin_objects *objects, const char *
     if (!check_name(objects, name))
         return ADMIN_OBJECTS_FAILED;
     if (bytes.size > ADMIN_OBJECT_SIZE_MAX)
-        return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, name,
-                                  "cannot be written: it has %zu bytes, and the limit is %d",
-                                  bytes.size, ADMIN_OBJECT_SIZE_MAX);
+        return ADMIN_FAIL_AS(ADMIN_OBJECTS_FAILED, &objects->failure,
+                             "%s cannot be written: it has %zu bytes, and the limit is %d",
+                             admin_object_path(objects, name).text, bytes.size,
+                             ADMIN_OBJECT_SIZE_MAX);
     enum admin_objects_status status = objects->calls->put(objects, name, bytes, must_be_new);
     return status == ADMIN_OBJECTS_EXISTS
-               ? admin_objects_fail(objects, status, name, "exists already")
+               ? ADMIN_FAIL_AS(status, &objects->failure, "%s exists already",
+                               admin_object_path(objects, name).text)
                : status;
 }
 
@@ -99,7 +93,8 @@ enum admin_objects_status admin_objects_get_front(struct admin_objects *objects,
     if (bytes->size > size)
         bytes->size = size;
     return status == ADMIN_OBJECTS_NOT_FOUND
-               ? admin_objects_fail(objects, status, name, "is missing")
+               ? ADMIN_FAIL_AS(status, &objects->failure, "%s is missing",
+                               admin_object_path(objects, name).text)
                : status;
 }
 
@@ -125,8 +120,9 @@ enum admin_objects_status admin_objects_list(struct admin_objects *objects,
     query.after = query.after != NULL ? query.after : "";
     if (!admin_object_name_is_valid(admin_text("%sx", query.prefix).text) ||
         strlen(query.after) >= ADMIN_OBJECT_NAME_SIZE)
-        return admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, query.prefix,
-                                  "cannot be listed: the prefix or the start is no valid name");
+        return ADMIN_FAIL_AS(ADMIN_OBJECTS_FAILED, &objects->failure,
+                             "%s cannot be listed: the prefix or the start is no valid name",
+                             admin_object_path(objects, query.prefix).text);
     return objects->calls->list(objects, &query, take_counted, &counting);
 }
 
@@ -154,21 +150,21 @@ enum admin_objects_fitness admin_objects_test(struct admin_objects *objects, con
         return ADMIN_OBJECTS_UNTESTED;
     if (is_answered && is_kept)
         return ADMIN_OBJECTS_KEEPS_CONDITION;
-    admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, "",
-                       "%s the condition of a PUT (If-None-Match), so two writers could overwrite "
-                       "each other",
-                       is_answered ? "ignores" : "does not implement");
+    ADMIN_FAIL_INTO(&objects->failure,
+                    "%s %s the condition of a PUT (If-None-Match), so two writers could overwrite "
+                    "each other",
+                    admin_object_path(objects, "").text,
+                    is_answered ? "ignores" : "does not implement");
     return is_answered ? ADMIN_OBJECTS_IGNORES_CONDITION : ADMIN_OBJECTS_REFUSES_CONDITION;
 }
 
 enum admin_objects_status admin_objects_probe(struct admin_objects *objects, const char *name)
 {
     enum admin_objects_fitness fitness = admin_objects_test(objects, name, true /* must_delete */);
-    size_t size = strlen(objects->failure);
     if (fitness == ADMIN_OBJECTS_KEEPS_CONDITION)
         return ADMIN_OBJECTS_OK;
     if (fitness != ADMIN_OBJECTS_UNTESTED)
-        snprintf(objects->failure + size, sizeof(objects->failure) - size,
-                 ". Use a store that supports conditional writes, or a directory");
+        ADMIN_APPEND(objects->failure.text,
+                     ". Use a store that supports conditional writes, or a directory");
     return ADMIN_OBJECTS_FAILED;
 }

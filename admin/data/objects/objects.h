@@ -15,6 +15,7 @@
 
 #include <stdint.h>
 
+#include "admin/cli/error.h"
 #include "lib/base/builder.h"
 #include "lib/base/status.h"
 
@@ -22,7 +23,6 @@ enum {
     ADMIN_OBJECT_SIZE_MAX = 64 << 20,
     ADMIN_OBJECT_NAME_SIZE = 256,       /* These sizes include the final zero. */
     ADMIN_OBJECTS_LOCATION_SIZE = 3584, /* With a name, it is a valid path. */
-    ADMIN_OBJECTS_FAILURE_SIZE = 1024,
 };
 
 enum admin_objects_status {
@@ -71,7 +71,7 @@ struct admin_objects {
     const struct admin_objects_calls *calls;
     char location[ADMIN_OBJECTS_LOCATION_SIZE]; /* For messages. */
     /* After any status but OK: a sentence without a full stop that names the object and has no secret. */
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    struct admin_error failure;
     bool has_refused_condition; /* A put_new has failed because the store does not implement it. */
     /* The caller may set these. While a call waits for the network or for its next try, it calls the function
      * about ten times per second. True ends the call as FAILED or UNKNOWN. */
@@ -83,7 +83,7 @@ struct admin_objects {
 
 /* With `may_create`, makes the directory if it is missing, but not its parents. NULL: `failure` says why. */
 struct admin_objects *admin_objects_directory(const char *path, bool may_create,
-                                              char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
+                                              struct admin_error *failure);
 /* Another handle of the same store, for another thread. It has no `is_cancelled`. Never fails. */
 struct admin_objects *admin_objects_twin(struct admin_objects *objects);
 /* NULL is a no-op. */
@@ -134,10 +134,7 @@ enum admin_objects_status admin_objects_probe(struct admin_objects *objects,
 /* ---- For the stores ---- */
 
 bool admin_object_name_is_valid(const char *name);
-/* Sets `failure` to "LOCATION/NAME TEXT", and returns `status`. */
-enum admin_objects_status admin_objects_fail(struct admin_objects *objects,
-                                             enum admin_objects_status status, const char *name,
-                                             const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+/* Returns "LOCATION/NAME", with which a failure begins. */
+struct admin_text admin_object_path(const struct admin_objects *objects, const char *name);
 
 #endif /* TORC_ADMIN_DATA_OBJECTS_OBJECTS_H */

@@ -15,7 +15,7 @@ bool admin_objects_is_remote(const char *location)
 }
 
 struct admin_objects *admin_objects_open(const char *location, bool may_create,
-                                         char failure[ADMIN_OBJECTS_FAILURE_SIZE])
+                                         struct admin_error *failure)
 {
     if (!admin_objects_is_remote(location))
         return admin_objects_directory(location, may_create, failure);
@@ -24,7 +24,7 @@ struct admin_objects *admin_objects_open(const char *location, bool may_create,
 
 struct admin_objects *admin_objects_try(const char *location)
 {
-    return admin_objects_open(location, false /* may_create */, admin_why);
+    return admin_objects_open(location, false /* may_create */, NULL /* failure */);
 }
 
 bool admin_objects_could_write(const char *location)

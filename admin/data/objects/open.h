@@ -11,7 +11,7 @@ bool admin_objects_is_remote(const char *location);
 
 /* `may_create` makes a missing directory, but never a bucket. Sends no request. NULL: `failure` says why. */
 struct admin_objects *admin_objects_open(const char *location, bool may_create,
-                                         char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
+                                         struct admin_error *failure);
 
 /* The same for a store that may be missing: it makes none, and does not tell why it fails. */
 struct admin_objects *admin_objects_try(const char *location);

@@ -124,15 +124,13 @@ static bool correct(struct s3 *s3, const struct call *call)
 /* Only a put or a delete can have an unknown outcome. */
 static enum admin_objects_status give_up(struct s3 *s3, const struct call *call, uint32_t tries)
 {
-    char count[32] = "";
     bool is_unknown = call->is_in_doubt && call->request.method != ADMIN_S3_GET;
-    admin_s3_explain(&call->result, &call->error, &s3->profile.credentials, admin_why);
-    if (tries > 1)
-        ADMIN_STORE(count, " after %u tries", tries);
-    return admin_objects_fail(&s3->head, is_unknown ? ADMIN_OBJECTS_UNKNOWN : ADMIN_OBJECTS_FAILED,
-                              call->name, "%s %s%s: %s",
-                              is_unknown ? "may or may not be" : "cannot be", call->verb, count,
-                              admin_why);
+    return ADMIN_FAIL_AS(
+        is_unknown ? ADMIN_OBJECTS_UNKNOWN : ADMIN_OBJECTS_FAILED, &s3->head.failure,
+        "%s %s %s%s: %s", admin_object_path(&s3->head, call->name).text,
+        is_unknown ? "may or may not be" : "cannot be", call->verb,
+        tries > 1 ? admin_text(" after %u tries", tries).text : "",
+        admin_s3_explain(&call->result, &call->error, &s3->profile.credentials).text);
 }
 
 static enum admin_objects_status perform(struct s3 *s3, struct call *call)
@@ -190,9 +188,10 @@ static enum admin_objects_status read_back(struct admin_objects *objects, const 
     enum admin_objects_status status = get(objects, name, seen);
     if (status == ADMIN_OBJECTS_OK)
         return base_bytes_equal(base_builder_bytes(seen), bytes) ? status : ADMIN_OBJECTS_EXISTS;
-    return admin_objects_fail(objects, ADMIN_OBJECTS_UNKNOWN, name,
-                              "may or may not be written: an answer was lost, and the object "
-                              "cannot be read back");
+    return ADMIN_FAIL_AS(ADMIN_OBJECTS_UNKNOWN, &objects->failure,
+                         "%s may or may not be written: an answer was lost, and the object "
+                         "cannot be read back",
+                         admin_object_path(objects, name).text);
 }
 
 static enum admin_objects_status put(struct admin_objects *objects, const char *name,
@@ -302,9 +301,10 @@ static enum admin_objects_status list(struct admin_objects *objects,
     }
     admin_s3_page_fini(&page);
     base_builder_fini(&answer);
-    return flaw == NULL ? status
-                        : admin_objects_fail(objects, ADMIN_OBJECTS_FAILED, query->prefix,
-                                             "cannot be listed: %s", flaw);
+    if (flaw == NULL)
+        return status;
+    return ADMIN_FAIL_AS(ADMIN_OBJECTS_FAILED, &objects->failure, "%s cannot be listed: %s",
+                         admin_object_path(objects, query->prefix).text, flaw);
 }
 
 /* ---- Handles ---- */
@@ -348,13 +348,13 @@ static struct admin_objects *twin(struct admin_objects *objects)
 }
 
 struct admin_objects *admin_objects_s3(const char *location, struct admin_s3_times times,
-                                       char failure[ADMIN_OBJECTS_FAILURE_SIZE])
+                                       struct admin_error *failure)
 {
     struct s3 *s3 = base_alloc_zero(base_allocator_system(), sizeof(*s3));
     const char *flaw = admin_s3_address_read(location, &s3->address);
     s3->times = times;
     if (flaw != NULL)
-        snprintf(failure, ADMIN_OBJECTS_FAILURE_SIZE, "%s", flaw);
+        ADMIN_FAIL_INTO(failure, "%s", flaw);
     else if (admin_s3_profile_read(&s3->profile, failure))
         return start(s3);
     close_handle((struct admin_objects *)s3);

@@ -17,6 +17,6 @@ struct admin_s3_times {
 
 /* Reads the profile, and sends no request. NULL: `failure` says why. */
 struct admin_objects *admin_objects_s3(const char *location, struct admin_s3_times times,
-                                       char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
+                                       struct admin_error *failure);
 
 #endif /* TORC_ADMIN_DATA_OBJECTS_S3_H */

@@ -178,7 +178,7 @@ static bool is_cancelled(const struct admin_objects *owner)
 static void end(struct admin_s3_result *result, enum admin_s3_ending ending, const char *reason)
 {
     result->ending = ending;
-    ADMIN_STORE(result->reason, "%s", reason);
+    ADMIN_FAIL_INTO(&result->reason, "%s", reason);
 }
 
 static void read_head(CURL *easy, struct admin_s3_result *result)
@@ -203,7 +203,8 @@ static void finish(CURL *easy, CURLcode code, struct transfer *transfer)
         end(result, ADMIN_S3_HOPELESS, "the answer is too large");
     else if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
         result->ending = ADMIN_S3_HOPELESS;
-        ADMIN_STORE(result->reason, "%.180s. AWS_CA_BUNDLE names the file of a private CA", reason);
+        ADMIN_FAIL_INTO(&result->reason, "%.180s. AWS_CA_BUNDLE names the file of a private CA",
+                        reason);
     } else
         end(result, code == CURLE_URL_MALFORMAT ? ADMIN_S3_HOPELESS : ADMIN_S3_BROKEN, reason);
 }

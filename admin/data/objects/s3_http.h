@@ -32,7 +32,7 @@ struct admin_s3_result {
     enum admin_s3_ending ending;
     /* How often the request may have been sent. libcurl itself sends it again if an old connection was closed. */
     uint32_t send_count;
-    char reason[256];                  /* Unless ANSWERED. */
+    struct admin_error reason;         /* Unless ANSWERED. */
     long status;                       /* The others only if ANSWERED. */
     char region[ADMIN_S3_REGION_SIZE]; /* The bucket's region, if the answer names it. */
     int64_t clock_lead_s;              /* This machine's clock less the server's. 0: unknown. */

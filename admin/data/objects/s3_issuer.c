@@ -101,7 +101,8 @@ static void guard_end(const struct guard *guard)
 
 /* Waits for the exit and not for the end of the output, which a child of the command may keep open. */
 static enum admin_s3_ending command_await(const struct admin_objects *owner, pid_t group, pid_t pid,
-                                          int fd, struct base_builder *output)
+                                          int fd, struct base_builder *output,
+                                          struct admin_error *why)
 {
     struct admin_wait wait = admin_wait_for(PROCESS_MS, POLL_MS);
     wait.is_cancelled = owner->is_cancelled;
@@ -118,27 +119,27 @@ static enum admin_s3_ending command_await(const struct admin_objects *owner, pid
         waitpid(pid, NULL, 0);
     }
     if (!fits)
-        return ADMIN_FAIL_AS(ADMIN_S3_HOPELESS, admin_why,
-                             "credential_process prints more than 64 KiB");
+        return ADMIN_FAIL_AS(ADMIN_S3_HOPELESS, why, "credential_process prints more than 64 KiB");
     if (!has_exited && owner->is_cancelled != NULL && owner->is_cancelled(owner->cancel_context))
-        return ADMIN_FAIL_AS(ADMIN_S3_CANCELLED, admin_why, "cancelled");
+        return ADMIN_FAIL_AS(ADMIN_S3_CANCELLED, why, "cancelled");
     if (!has_exited)
-        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why,
+        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, why,
                              "credential_process has not exited within a minute");
     if (status == 0)
         return ADMIN_S3_ANSWERED;
-    return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why, "credential_process has %s %d",
+    return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, why, "credential_process has %s %d",
                          WIFEXITED(status) ? "exited with status" : "died of signal",
                          WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
 }
 
 static enum admin_s3_ending command_run(const struct admin_objects *owner, const char *command,
-                                        pid_t group, struct admin_s3_grant *grant)
+                                        pid_t group, struct admin_s3_grant *grant,
+                                        struct admin_error *why)
 {
     int fds[2];
     pid_t pid;
     if (pipe2(fds, O_CLOEXEC) != 0)
-        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why, "credential_process gets no pipe: %s",
+        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, why, "credential_process gets no pipe: %s",
                              strerror(errno));
     struct base_builder output = base_builder_empty(base_allocator_system());
     int error = fcntl(fds[0], F_SETFL, O_NONBLOCK) != 0
@@ -147,29 +148,28 @@ static enum admin_s3_ending command_run(const struct admin_objects *owner, const
     close(fds[1]);
     enum admin_s3_ending ending = ADMIN_S3_BROKEN;
     if (error == 0)
-        ending = command_await(owner, group, pid, fds[0], &output);
+        ending = command_await(owner, group, pid, fds[0], &output, why);
     else
-        ADMIN_STORE(admin_why, "credential_process does not start: %s", strerror(error));
+        ADMIN_FAIL_INTO(why, "credential_process does not start: %s", strerror(error));
     close(fds[0]);
     const char *flaw = ending == ADMIN_S3_ANSWERED
                            ? admin_s3_grant_read_json(base_builder_bytes(&output), grant)
                            : NULL;
     wipe(&output);
     if (flaw != NULL)
-        return ADMIN_FAIL_AS(ADMIN_S3_HOPELESS, admin_why, "the output of credential_process %s",
-                             flaw);
+        return ADMIN_FAIL_AS(ADMIN_S3_HOPELESS, why, "the output of credential_process %s", flaw);
     return ending;
 }
 
 static enum admin_s3_ending command_ask(const struct admin_objects *owner, const char *command,
-                                        struct admin_s3_grant *grant)
+                                        struct admin_s3_grant *grant, struct admin_error *why)
 {
     struct guard guard = {0};
     int error = guard_start(&guard);
     if (error != 0)
-        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why, "credential_process does not start: %s",
+        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, why, "credential_process does not start: %s",
                              strerror(error));
-    const enum admin_s3_ending ending = command_run(owner, command, guard.pid, grant);
+    const enum admin_s3_ending ending = command_run(owner, command, guard.pid, grant, why);
     guard_end(&guard);
     return ending;
 }
@@ -177,36 +177,36 @@ static enum admin_s3_ending command_ask(const struct admin_objects *owner, const
 /* ---- A web identity ---- */
 
 /* The kubelet replaces the file before its token expires, so each try reads it. */
-static enum admin_s3_ending token_read(const char *path, struct base_builder *token)
+static enum admin_s3_ending token_read(const char *path, struct base_builder *token,
+                                       struct admin_error *why)
 {
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
-        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why,
-                             "AWS_WEB_IDENTITY_TOKEN_FILE cannot be read: %s", strerror(errno));
+        return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, why, "AWS_WEB_IDENTITY_TOKEN_FILE cannot be read: %s",
+                             strerror(errno));
     bool fits = text_read(fd, token);
     close(fd);
     while (token->size > 0 && token->data[token->size - 1] <= ' ')
         token->size--;
     if (fits && token->size > 0)
         return ADMIN_S3_ANSWERED;
-    return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why,
+    return ADMIN_FAIL_AS(ADMIN_S3_BROKEN, why,
                          "AWS_WEB_IDENTITY_TOKEN_FILE has no token, or more than 64 KiB");
 }
 
 /* STS's message may quote the token, so only the code is shown, and only if it is a word. */
 static enum admin_s3_ending answer_judge(struct admin_s3_result sent, struct base_bytes answer,
-                                         struct admin_s3_grant *grant)
+                                         struct admin_s3_grant *grant, struct admin_error *why)
 {
     static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
     struct admin_s3_error error;
     if (sent.ending != ADMIN_S3_ANSWERED)
-        return ADMIN_FAIL_AS(sent.ending, admin_why, "STS gives no credentials: %.220s",
-                             sent.reason);
+        return ADMIN_FAIL_AS(sent.ending, why, "STS gives no credentials: %.220s",
+                             sent.reason.text);
     if (sent.status == 200) {
         const char *flaw = admin_s3_grant_read_xml(answer, grant);
-        return flaw == NULL
-                   ? ADMIN_S3_ANSWERED
-                   : ADMIN_FAIL_AS(ADMIN_S3_BROKEN, admin_why, "the answer of STS %s", flaw);
+        return flaw == NULL ? ADMIN_S3_ANSWERED
+                            : ADMIN_FAIL_AS(ADMIN_S3_BROKEN, why, "the answer of STS %s", flaw);
     }
     admin_s3_error_read(answer, &error);
     /* STS may fail to reach the token's provider, and then calls the token invalid. */
@@ -215,7 +215,7 @@ static enum admin_s3_ending answer_judge(struct admin_s3_result sent, struct bas
                   strcmp(error.code, "InvalidIdentityToken") == 0 ||
                   strcmp(error.code, "Throttling") == 0;
     return ADMIN_FAIL_AS(
-        passes ? ADMIN_S3_BROKEN : ADMIN_S3_HOPELESS, admin_why,
+        passes ? ADMIN_S3_BROKEN : ADMIN_S3_HOPELESS, why,
         "STS refuses the web identity token: HTTP %ld %s. Check AWS_ROLE_ARN, and that "
         "the role trusts the token's issuer",
         sent.status, error.code[strspn(error.code, letters)] == '\0' ? error.code : "");
@@ -223,12 +223,12 @@ static enum admin_s3_ending answer_judge(struct admin_s3_result sent, struct bas
 
 static enum admin_s3_ending identity_ask(const struct admin_objects *owner,
                                          const struct admin_s3_profile *profile,
-                                         struct admin_s3_grant *grant)
+                                         struct admin_s3_grant *grant, struct admin_error *why)
 {
     const struct admin_s3_issuer *issuer = &profile->issuer;
     struct base_builder token = base_builder_empty(base_allocator_system()), form = token,
                         answer = token;
-    enum admin_s3_ending ending = token_read(issuer->token_file, &token);
+    enum admin_s3_ending ending = token_read(issuer->token_file, &token, why);
     if (ending == ADMIN_S3_ANSWERED) {
         base_builder_text(&form, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
         admin_s3_escape(&form, base_bytes_text(issuer->role));
@@ -246,7 +246,7 @@ static enum admin_s3_ending identity_ask(const struct admin_objects *owner,
         struct admin_s3_result sent;
         admin_s3_http_send(http, owner, profile, &request, &sent);
         admin_s3_http_free(http);
-        ending = answer_judge(sent, base_builder_bytes(&answer), grant);
+        ending = answer_judge(sent, base_builder_bytes(&answer), grant, why);
     }
     wipe(&token);
     wipe(&form);
@@ -257,11 +257,12 @@ static enum admin_s3_ending identity_ask(const struct admin_objects *owner,
 bool admin_s3_issuer_ask(const struct admin_objects *owner, const struct admin_s3_profile *profile,
                          struct admin_s3_grant *grant, struct admin_s3_result *result)
 {
-    const enum admin_s3_ending ending = profile->issuer.command[0] != '\0'
-                                            ? command_ask(owner, profile->issuer.command, grant)
-                                            : identity_ask(owner, profile, grant);
-    if (ending == ADMIN_S3_ANSWERED)
-        return true;
-    *result = (struct admin_s3_result){.ending = ending};
-    return ADMIN_FAIL_INTO(result->reason, "%s", admin_why);
+    struct admin_error why = {};
+    const enum admin_s3_ending ending =
+        profile->issuer.command[0] != '\0'
+            ? command_ask(owner, profile->issuer.command, grant, &why)
+            : identity_ask(owner, profile, grant, &why);
+    if (ending != ADMIN_S3_ANSWERED)
+        *result = (struct admin_s3_result){.ending = ending, .reason = why};
+    return ending == ADMIN_S3_ANSWERED;
 }

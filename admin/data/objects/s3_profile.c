@@ -30,9 +30,8 @@ struct file {
 struct sources {
     const char *profile;
     struct file credentials, config;
-    json_t *keys, *settings; /* The profile in the file that has its keys, and in both files. */
-    char failure
-        [ADMIN_OBJECTS_FAILURE_SIZE]; /* The first one stays, so the steps need not check each other. */
+    json_t *keys, *settings;    /* The profile in the file that has its keys, and in both files. */
+    struct admin_error failure; /* The first one stays, so the steps need not check each other. */
 };
 
 /* ---- One section of a file ---- */
@@ -145,8 +144,8 @@ static bool section_read(struct sources *sources, const struct file *file, const
                           ? "continues the value above it. Write each value on one line"
                           : "must be a [profile], or a name = value below one";
     if (reader.flaw != NULL)
-        ADMIN_FAIL_FIRST(sources->failure, "line %d of %.512s %s", reader.line_number, file->path,
-                         reader.flaw);
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure), "line %d of %.512s %s",
+                        reader.line_number, file->path, reader.flaw);
     return reader.was_found;
 }
 
@@ -164,9 +163,9 @@ static const char *member(struct sources *sources, const json_t *object, const c
 {
     const json_t *value = json_object_get(object, key);
     if (json_object_size(value) > 0)
-        ADMIN_FAIL_FIRST(sources->failure,
-                         "%s of the profile [%.64s] must have its value on the same line", key,
-                         sources->profile);
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "%s of the profile [%.64s] must have its value on the same line", key,
+                        sources->profile);
     return json_string_length(value) > 0 ? json_string_value(value) : otherwise;
 }
 
@@ -195,7 +194,8 @@ static void file_read(struct sources *sources, const char *name_variable, const 
                                             (uint8_t *)file->text, &kept);
     explicit_bzero(file->text + kept, size - kept);
     if (flaw != NULL)
-        ADMIN_FAIL_FIRST(sources->failure, "%.512s cannot be read: %s", file->path, flaw);
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure), "%.512s cannot be read: %s", file->path,
+                        flaw);
 }
 
 static void sources_open(struct sources *sources)
@@ -217,8 +217,8 @@ static void sources_open(struct sources *sources)
     sources->keys = has_keys ? keys : config;
     json_decref(has_keys ? config : keys);
     if (!exists && !is_default)
-        ADMIN_FAIL_FIRST(
-            sources->failure,
+        ADMIN_FAIL_INTO(
+            admin_if_first(&sources->failure),
             "there is no profile [%.64s] in ~/.aws/credentials or AWS_SHARED_CREDENTIALS_FILE, and "
             "no [profile %.64s] in ~/.aws/config or AWS_CONFIG_FILE. Check AWS_PROFILE",
             name, name);
@@ -233,7 +233,7 @@ static bool sources_close(struct sources *sources)
     free(sources->config.text);
     json_decref(sources->keys);
     json_decref(sources->settings);
-    return sources->failure[0] == '\0';
+    return sources->failure.text[0] == '\0';
 }
 
 /* ---- Settings ---- */
@@ -283,11 +283,11 @@ static void identity_check(struct sources *sources, bool has_keys)
         (has_keys || setting(sources, "credential_process", NULL) != NULL))
         other = "role_arn without a web identity as its only source";
     if (other != NULL)
-        ADMIN_FAIL_FIRST(sources->failure,
-                         "the profile [%.64s] has %s, which torc does not follow. Choose another "
-                         "profile that has only: credential_process = aws configure "
-                         "export-credentials --profile %.64s --format process",
-                         sources->profile, other, sources->profile);
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "the profile [%.64s] has %s, which torc does not follow. Choose another "
+                        "profile that has only: credential_process = aws configure "
+                        "export-credentials --profile %.64s --format process",
+                        sources->profile, other, sources->profile);
 }
 
 /* All three values come from one place, since parts of different credentials never fit. If no place has keys, the
@@ -306,12 +306,13 @@ static void credentials_read(struct sources *sources, struct admin_s3_credential
         identity_check(sources, values[0][0] != '\0');
     }
     if ((values[0][0] == '\0') != (values[1][0] == '\0'))
-        ADMIN_FAIL_FIRST(sources->failure, "only one of %s is set",
-                         is_in_files ? "aws_access_key_id and aws_secret_access_key of the profile"
-                                     : "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure), "only one of %s is set",
+                        is_in_files ? "aws_access_key_id and aws_secret_access_key of the profile"
+                                    : "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     if (values[0][0] != '\0' && !admin_s3_credentials_set(credentials, values))
-        ADMIN_FAIL_FIRST(sources->failure, "the credentials for S3 are too long, or have a blank "
-                                           "or a character that is not ASCII");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "the credentials for S3 are too long, or have a blank "
+                        "or a character that is not ASCII");
 }
 
 bool admin_s3_region_is_valid(const char *region)
@@ -327,8 +328,8 @@ static void host_check(struct sources *sources, const char *name, const char *ke
     const char *value = member(sources, json_object_get(sources->settings, "s3"), key,
                                setting(sources, key, "false"));
     if (strcasecmp(variable(name, value), "false") != 0)
-        ADMIN_FAIL_FIRST(
-            sources->failure,
+        ADMIN_FAIL_INTO(
+            admin_if_first(&sources->failure),
             "torc does not follow %s. Turn it off, and name the host in AWS_ENDPOINT_URL_S3",
             variable(name, NULL) != NULL ? name : key);
 }
@@ -341,8 +342,8 @@ static void endpoint_read(struct sources *sources, const char *service, const ch
                *text = setting(sources, "endpoint_url", NULL);
     json_t *services = json_object();
     if (name != NULL && !section_read(sources, &sources->config, "services", name, services))
-        ADMIN_FAIL_FIRST(
-            sources->failure,
+        ADMIN_FAIL_INTO(
+            admin_if_first(&sources->failure),
             "~/.aws/config or AWS_CONFIG_FILE lacks the [services NAME] that the profile names");
     text = member(sources, json_object_get(sources->settings, service), "endpoint_url", text);
     text = member(sources, json_object_get(services, service), "endpoint_url", text);
@@ -353,9 +354,9 @@ static void endpoint_read(struct sources *sources, const char *service, const ch
          strpbrk(endpoint, "@?#") != NULL ||
          curl_url_set(url, CURLUPART_URL, endpoint, 0) != CURLUE_OK ||
          (strncmp(endpoint, "https://", 8) != 0 && strncmp(endpoint, "http://", 7) != 0)))
-        ADMIN_FAIL_FIRST(sources->failure,
-                         "the endpoint (AWS_ENDPOINT_URL) must look like https://HOST or "
-                         "http://HOST:PORT, without a user or a query");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "the endpoint (AWS_ENDPOINT_URL) must look like https://HOST or "
+                        "http://HOST:PORT, without a user or a query");
     for (size_t size = strlen(endpoint); size > 0 && endpoint[size - 1] == '/'; size--)
         endpoint[size - 1] = '\0';
     curl_url_cleanup(url);
@@ -368,15 +369,17 @@ static void settings_read(struct sources *sources, struct admin_s3_profile *prof
     const char *region = variable("AWS_DEFAULT_REGION", setting(sources, "region", "us-east-1"));
     if (!copy(variable("AWS_REGION", region), profile->region, sizeof(profile->region)) ||
         !admin_s3_region_is_valid(profile->region))
-        ADMIN_FAIL_FIRST(sources->failure, "the region (AWS_REGION) must look like eu-west-1");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "the region (AWS_REGION) must look like eu-west-1");
     if (!copy(variable("AWS_CA_BUNDLE", setting(sources, "ca_bundle", "")), profile->ca_bundle,
               sizeof(profile->ca_bundle)))
-        ADMIN_FAIL_FIRST(sources->failure, "AWS_CA_BUNDLE must be the path of a file");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "AWS_CA_BUNDLE must be the path of a file");
     const char *attempts = variable("AWS_MAX_ATTEMPTS", setting(sources, "max_attempts", NULL));
     if ((attempts != NULL && !base_number_read_unsigned(base_bytes_text(attempts), &tries)) ||
         tries == 0 || tries > TRIES_MAX)
-        ADMIN_FAIL_FIRST(sources->failure, "AWS_MAX_ATTEMPTS must be a number from 1 to %d",
-                         TRIES_MAX);
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "AWS_MAX_ATTEMPTS must be a number from 1 to %d", TRIES_MAX);
     profile->tries_max = (uint32_t)tries;
     const char *style =
         member(sources, json_object_get(sources->settings, "s3"), "addressing_style", "auto");
@@ -384,7 +387,8 @@ static void settings_read(struct sources *sources, struct admin_s3_profile *prof
                      : strcasecmp(style, "virtual") == 0 ? ADMIN_S3_STYLE_VIRTUAL
                                                          : ADMIN_S3_STYLE_AUTO;
     if (profile->style == ADMIN_S3_STYLE_AUTO && strcasecmp(style, "auto") != 0)
-        ADMIN_FAIL_FIRST(sources->failure, "addressing_style must be auto, path or virtual");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "addressing_style must be auto, path or virtual");
     host_check(sources, "AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint");
     host_check(sources, "AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint");
     host_check(sources, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "ignore_configured_endpoint_urls");
@@ -396,18 +400,18 @@ static void issuer_read(struct sources *sources, struct admin_s3_profile *profil
 {
     struct admin_s3_issuer *issuer = &profile->issuer;
     if (!copy(setting(sources, "credential_process", ""), issuer->command, sizeof(issuer->command)))
-        ADMIN_FAIL_FIRST(sources->failure,
-                         "credential_process is too long, or has a control character");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "credential_process is too long, or has a control character");
     if (issuer->command[0] != '\0')
         return;
     if (!copy(variable("AWS_WEB_IDENTITY_TOKEN_FILE",
                        setting(sources, "web_identity_token_file", "")),
               issuer->token_file, sizeof(issuer->token_file)))
-        ADMIN_FAIL_FIRST(sources->failure,
-                         "AWS_WEB_IDENTITY_TOKEN_FILE must be the path of a file");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "AWS_WEB_IDENTITY_TOKEN_FILE must be the path of a file");
     if (issuer->token_file[0] == '\0')
-        ADMIN_FAIL_FIRST(
-            sources->failure,
+        ADMIN_FAIL_INTO(
+            admin_if_first(&sources->failure),
             "there are no credentials for S3. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or "
             "AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN. Or put both keys or credential_process "
             "into the profile [%.64s] of ~/.aws/credentials or AWS_SHARED_CREDENTIALS_FILE. "
@@ -416,22 +420,23 @@ static void issuer_read(struct sources *sources, struct admin_s3_profile *profil
     if (!copy(variable("AWS_ROLE_ARN", setting(sources, "role_arn", "")), issuer->role,
               sizeof(issuer->role)) ||
         issuer->role[0] == '\0')
-        ADMIN_FAIL_FIRST(sources->failure, "a web identity token needs a role in AWS_ROLE_ARN");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "a web identity token needs a role in AWS_ROLE_ARN");
     /* Kubernetes sets the variable for the whole pod, so it need not be the operator's choice. */
     if (strcmp(issuer->role, setting(sources, "role_arn", issuer->role)) != 0)
-        ADMIN_FAIL_FIRST(
-            sources->failure,
+        ADMIN_FAIL_INTO(
+            admin_if_first(&sources->failure),
             "AWS_ROLE_ARN and role_arn of the profile name different roles. Remove one");
     if (!copy(
             variable("AWS_ROLE_SESSION_NAME", setting(sources, "role_session_name", "torc-admin")),
             issuer->session_name, sizeof(issuer->session_name)))
-        ADMIN_FAIL_FIRST(sources->failure, "AWS_ROLE_SESSION_NAME may have up to 64 characters");
+        ADMIN_FAIL_INTO(admin_if_first(&sources->failure),
+                        "AWS_ROLE_SESSION_NAME may have up to 64 characters");
     ADMIN_STORE(issuer->endpoint, "%s", admin_s3_amazon("sts", profile->region).text);
     endpoint_read(sources, "sts", "AWS_ENDPOINT_URL_STS", issuer->endpoint);
 }
 
-bool admin_s3_profile_read(struct admin_s3_profile *profile,
-                           char failure[ADMIN_OBJECTS_FAILURE_SIZE])
+bool admin_s3_profile_read(struct admin_s3_profile *profile, struct admin_error *failure)
 {
     struct sources sources;
     memset(profile, 0, sizeof(*profile));
@@ -440,7 +445,7 @@ bool admin_s3_profile_read(struct admin_s3_profile *profile,
     settings_read(&sources, profile);
     if (profile->credentials.key_id[0] == '\0')
         issuer_read(&sources, profile);
-    admin_store(failure, ADMIN_OBJECTS_FAILURE_SIZE, "%s", sources.failure);
+    ADMIN_FAIL_INTO(failure, "%s", sources.failure.text);
     return sources_close(&sources);
 }
 

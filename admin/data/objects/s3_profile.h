@@ -41,8 +41,7 @@ struct admin_s3_profile {
 };
 
 /* False: `failure` says why. It never quotes a value, since a secret may stand in the wrong place. */
-bool admin_s3_profile_read(struct admin_s3_profile *profile,
-                           char failure[ADMIN_OBJECTS_FAILURE_SIZE]);
+bool admin_s3_profile_read(struct admin_s3_profile *profile, struct admin_error *failure);
 /* Reads the credentials again, and returns whether they have changed. Keeps the old ones if a file is unusable. */
 bool admin_s3_credentials_renew(struct admin_s3_credentials *credentials);
 

@@ -48,16 +48,16 @@ static bool is_exiting(void *)
 
 static void *renew_early(void *context)
 {
+    enum { QUOTED_SIZE = 512 };
     static const struct admin_objects owner = {.is_cancelled = is_exiting};
     struct admin_s3_result result;
-    char quoted[2 * sizeof(result.reason)];
     pthread_mutex_lock(&session.mutex);
     bool is_granted = renew(&owner, &session.profile, &result);
     explicit_bzero(&session.profile, sizeof(session.profile));
     pthread_mutex_unlock(&session.mutex);
     if (!is_granted && result.ending != ADMIN_S3_CANCELLED)
         base_log(BASE_LOG_WARN, "credentials_not_renewed", "text=%s",
-                 base_log_quote(quoted, sizeof(quoted), result.reason, strlen(result.reason)));
+                 admin_quoted(base_bytes_text(result.reason.text), QUOTED_SIZE).text);
     return context;
 }
 
@@ -123,7 +123,8 @@ static bool await_credentials(const struct admin_objects *owner,
         bool goes_on = admin_s3_http_pause(&talker, POLL_MS);
         pthread_mutex_lock(&session.mutex);
         if (!goes_on) {
-            *result = (struct admin_s3_result){.ending = ADMIN_S3_CANCELLED, .reason = "cancelled"};
+            *result =
+                (struct admin_s3_result){.ending = ADMIN_S3_CANCELLED, .reason.text = "cancelled"};
             return false;
         }
         if (admin_unix_ms() < session.grant.expiry_ms)

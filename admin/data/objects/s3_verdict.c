@@ -77,36 +77,34 @@ static bool is_in_quotes(const char *value)
     return value[0] == '"' || value[0] == '\'';
 }
 
-void admin_s3_explain(const struct admin_s3_result *result, const struct admin_s3_error *error,
-                      const struct admin_s3_credentials *credentials,
-                      char reason[ADMIN_S3_REASON_SIZE])
+struct admin_text admin_s3_explain(const struct admin_s3_result *result,
+                                   const struct admin_s3_error *error,
+                                   const struct admin_s3_credentials *credentials)
 {
-    if (result->ending != ADMIN_S3_ANSWERED) {
-        snprintf(reason, ADMIN_S3_REASON_SIZE, "%s", result->reason);
-        return;
-    }
-    snprintf(reason, ADMIN_S3_REASON_SIZE, "HTTP %ld", result->status);
+    if (result->ending != ADMIN_S3_ANSWERED)
+        return admin_text("%s", result->reason.text);
+    struct admin_text reason = admin_text("HTTP %ld", result->status);
     if (may_show(error->code, credentials))
-        admin_append(reason, ADMIN_S3_REASON_SIZE, " %s", error->code);
+        admin_text_add(&reason, " %s", error->code);
     if (may_show(error->message, credentials))
-        admin_append(reason, ADMIN_S3_REASON_SIZE, " (%s)", error->message);
+        admin_text_add(&reason, " (%s)", error->message);
     int64_t lead_s = result->clock_lead_s;
     if (result->status / 100 == 4 && imaxabs(lead_s) > CLOCK_LEAD_MAX_S) {
-        admin_append(reason, ADMIN_S3_REASON_SIZE,
-                     ". This machine's clock is %jd minutes %s the store's; set it",
-                     (imaxabs(lead_s) + 30) / 60, lead_s > 0 ? "ahead of" : "behind");
-        return;
+        admin_text_add(&reason, ". This machine's clock is %jd minutes %s the store's; set it",
+                       (imaxabs(lead_s) + 30) / 60, lead_s > 0 ? "ahead of" : "behind");
+        return reason;
     }
     if (result->status >= 400 && result->status <= 403 &&
         (is_in_quotes(credentials->key_id) || is_in_quotes(credentials->secret) ||
          is_in_quotes(credentials->token))) {
-        admin_append(reason, ADMIN_S3_REASON_SIZE,
-                     ". The credentials are in quotes, which count as part of the key; remove "
-                     "the quotes");
-        return;
+        admin_text_add(&reason,
+                       ". The credentials are in quotes, which count as part of the key; remove "
+                       "the quotes");
+        return reason;
     }
     for (size_t i = 0; i < sizeof(advice) / sizeof(advice[0]); i++) {
         if (strcmp(error->code, advice[i].code) == 0)
-            admin_append(reason, ADMIN_S3_REASON_SIZE, ". %s", advice[i].advice);
+            admin_text_add(&reason, ". %s", advice[i].advice);
     }
+    return reason;
 }

@@ -7,8 +7,6 @@
 #include "admin/data/objects/s3_answer.h"
 #include "admin/data/objects/s3_http.h"
 
-enum { ADMIN_S3_REASON_SIZE = 512 };
-
 enum admin_s3_verdict {
     ADMIN_S3_DONE,
     ADMIN_S3_NO_SUCH_KEY,
@@ -22,8 +20,8 @@ enum admin_s3_verdict admin_s3_verdict(const struct admin_s3_result *result,
 /* Whether the store may have carried out the request, although no answer says so. */
 bool admin_s3_leaves_doubt(const struct admin_s3_result *result);
 /* Leaves out each text of the server that quotes the credentials. */
-void admin_s3_explain(const struct admin_s3_result *result, const struct admin_s3_error *error,
-                      const struct admin_s3_credentials *credentials,
-                      char reason[ADMIN_S3_REASON_SIZE]);
+struct admin_text admin_s3_explain(const struct admin_s3_result *result,
+                                   const struct admin_s3_error *error,
+                                   const struct admin_s3_credentials *credentials);
 
 #endif /* TORC_ADMIN_DATA_OBJECTS_S3_VERDICT_H */

@@ -186,7 +186,7 @@ static enum torc_status commands_check(struct examination *exam)
         return status;
     if (status != TORC_OK)
         find(exam, "commands_unchecked", false, "The source's commands were not checked: %s.",
-             admin_source_link_error(exam->link));
+             admin_source_link_error(exam->link).text);
     /* The statistics do not say whether the writes went to excluded keys. */
     if (writes[0] != '\0')
         find(exam, "commands", exam->checks->is_excluded == NULL,
@@ -282,7 +282,7 @@ static enum torc_status buffer_check(struct examination *exam)
         find(exam, "buffer_unchecked", false,
              "The source's client-output-buffer-limit for replicas should be at least %" PRIu64
              "mb, and was not checked: %s.",
-             advised_mib(needed), admin_source_link_error(exam->link));
+             advised_mib(needed), admin_source_link_error(exam->link).text);
     } else if (admin_source_reply_next(&reply, &name) && admin_source_reply_next(&reply, &value) &&
                buffer_limit_read(value.text) < needed) {
         find(exam, "output_buffer", false,
@@ -357,11 +357,11 @@ static json_t *report(const struct examination *exam)
 
 /* Other troubles, such as a server that is still loading, are left to the import itself. */
 enum torc_status admin_source_psync_check(const struct admin_source *source,
-                                          struct admin_text *text)
+                                          struct admin_error *error)
 {
     struct admin_source_link *link;
     struct admin_source_reply reply;
-    enum torc_status status = admin_source_link_open(source, -1 /* cancel_fd */, text, &link);
+    enum torc_status status = admin_source_link_open(source, -1 /* cancel_fd */, error, &link);
     if (status != TORC_OK)
         return TORC_IO;
     if (admin_source_ask(link, &reply, "INFO") != TORC_OK) {
@@ -370,14 +370,14 @@ enum torc_status admin_source_psync_check(const struct admin_source *source,
         status = admin_source_psync_probe(link, reply.text);
         status = status == TORC_DENIED || status == TORC_UNSUPPORTED ? TORC_UNSUPPORTED : TORC_OK;
     }
-    *text = admin_text("%s", admin_source_link_error(link));
+    ADMIN_FAIL_INTO(error, "%s", admin_source_link_error(link).text);
     admin_source_link_close(link);
     return status;
 }
 
 int admin_source_check(const struct admin_source_checks *checks, json_t **ret_json)
 {
-    struct admin_text error;
+    struct admin_error error;
     struct examination exam = {.checks = checks, .spool_room = UINT64_MAX};
     json_t *json = NULL;
     int code = 0;
@@ -388,7 +388,7 @@ int admin_source_check(const struct admin_source_checks *checks, json_t **ret_js
     exam.kept = exam.info = base_builder_empty(base_allocator_system());
     exam.findings = json_array();
     if (examine(&exam) != TORC_OK)
-        code = admin_fail("%s", admin_source_link_error(exam.link));
+        code = admin_fail("%s", admin_source_link_error(exam.link).text);
     else
         json = report(&exam);
     if (code == 0 && exam.stops)

@@ -8,7 +8,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "admin/cli/text.h"
+#include "admin/cli/error.h"
 #include "admin/data/source/address.h"
 #include "lib/base/bytes.h"
 #include "lib/base/status.h"
@@ -38,8 +38,8 @@ struct admin_source_checks {
  */
 int admin_source_check(const struct admin_source_checks *checks, json_t **ret_json);
 
-/* TORC_UNSUPPORTED: the source has no PSYNC for this user. Unless it returns TORC_OK, `text` says what is wrong. */
+/* TORC_UNSUPPORTED: the source has no PSYNC for this user. Unless it returns TORC_OK, `error` says what is wrong. */
 enum torc_status admin_source_psync_check(const struct admin_source *source,
-                                          struct admin_text *text) TORC_MUST_CHECK;
+                                          struct admin_error *error) TORC_MUST_CHECK;
 
 #endif /* TORC_ADMIN_DATA_SOURCE_CHECKS_H */

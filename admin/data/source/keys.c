@@ -18,8 +18,8 @@ enum torc_status admin_source_keys_walk(struct admin_source_link *link,
         if ((status = admin_source_call(link, words, 4, &reply)) != TORC_OK)
             break;
         if (!admin_source_reply_next(&reply, &next) || !admin_source_reply_next(&reply, &names)) {
-            status = admin_source_link_fail(link, TORC_MALFORMED,
-                                            "answers SCAN without a cursor and keys");
+            status = ADMIN_FAIL_AS(TORC_MALFORMED, admin_source_link_failure(link),
+                                   "answers SCAN without a cursor and keys");
             break;
         }
         cursor = admin_source_show(next.text);

@@ -85,14 +85,14 @@ static enum torc_status slots_ask(struct admin_source_link *link,
     memset(layout->owners, 0xff, sizeof(layout->owners));
     while (admin_source_reply_next(&reply, &range)) {
         if (!range_read(server, range, layout))
-            return admin_source_link_fail(link, TORC_MALFORMED,
-                                          "answers CLUSTER SLOTS with an invalid address or range, "
-                                          "or with more than %d primaries",
-                                          ADMIN_SOURCE_PRIMARIES_MAX);
+            return ADMIN_FAIL_AS(TORC_MALFORMED, admin_source_link_failure(link),
+                                 "answers CLUSTER SLOTS with an invalid address or range, "
+                                 "or with more than %d primaries",
+                                 ADMIN_SOURCE_PRIMARIES_MAX);
     }
     if (layout->count == 0)
-        return admin_source_link_fail(link, TORC_NOT_FOUND,
-                                      "is a node of a Redis Cluster that has no slots");
+        return ADMIN_FAIL_AS(TORC_NOT_FOUND, admin_source_link_failure(link),
+                             "is a node of a Redis Cluster that has no slots");
     primaries_sort(layout);
     layout->checksum = checksum_of(layout);
     status = admin_source_ask(link, &reply, "CLUSTER NODES");
@@ -118,8 +118,8 @@ enum torc_status admin_source_layout_ask(struct admin_source_link *link,
     /* The right +cluster|info is enough for a Redis Cluster of one primary. */
     if (admin_source_ask(link, &reply, "CLUSTER INFO") != TORC_OK ||
         admin_source_info_number(reply.text, "cluster_size", 0) != 1)
-        return admin_source_link_fail(
-            link, TORC_DENIED,
+        return ADMIN_FAIL_AS(
+            TORC_DENIED, admin_source_link_failure(link),
             "does not allow the user to list the slots. Grant the rights on each node: ACL SETUSER "
             "<user> +cluster|slots +cluster|nodes");
     admin_source_layout_single(server, layout);
@@ -128,7 +128,7 @@ enum torc_status admin_source_layout_ask(struct admin_source_link *link,
 
 enum torc_status admin_source_layout_get(const struct admin_source *source,
                                          const struct admin_source_peer *server,
-                                         struct admin_text *error,
+                                         struct admin_error *error,
                                          struct admin_source_layout *layout)
 {
     struct admin_source moved = *source;
@@ -137,10 +137,10 @@ enum torc_status admin_source_layout_get(const struct admin_source *source,
     if (admin_source_move(&moved, server->host, server->port))
         status = admin_source_link_open(&moved, -1 /* cancel_fd */, error, &link);
     else
-        *error = admin_text("%s names a primary without a valid host", source->name);
+        ADMIN_FAIL_INTO(error, "%s names a primary without a valid host", source->name);
     explicit_bzero(&moved, sizeof(moved));
     if (status == TORC_OK && (status = admin_source_layout_ask(link, server, layout)) != TORC_OK)
-        *error = admin_text("%s", admin_source_link_error(link));
+        ADMIN_FAIL_INTO(error, "%s", admin_source_link_error(link).text);
     admin_source_link_close(link);
     return status;
 }

@@ -38,7 +38,7 @@ enum torc_status admin_source_layout_ask(struct admin_source_link *link,
 /* The same over a new connection, with the login of the source. */
 enum torc_status admin_source_layout_get(const struct admin_source *source,
                                          const struct admin_source_peer *server,
-                                         struct admin_text *error,
+                                         struct admin_error *error,
                                          struct admin_source_layout *layout) TORC_MUST_CHECK;
 
 /* Whether the same servers own the same slots. */

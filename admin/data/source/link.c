@@ -34,22 +34,19 @@ struct admin_source_link {
     struct base_builder input;
     size_t consumed;
     char command[ADMIN_SOURCE_SHOWN_SIZE]; /* The name of the last one, for errors. */
-    struct admin_text error;
+    struct admin_error error;
     uint8_t piece[PIECE_SIZE];
 };
 
-enum torc_status admin_source_link_fail(struct admin_source_link *link, enum torc_status status,
-                                        const char *format, ...)
+struct admin_error *admin_source_link_failure(struct admin_source_link *link)
 {
-    size_t size =
-        (size_t)snprintf(link->error.text, sizeof(link->error.text), "%s ", link->source.name);
-    ADMIN_FORMAT_SIZED(link->error.text + size, sizeof(link->error.text) - size, format);
-    return status;
+    return &link->error;
 }
 
-const char *admin_source_link_error(const struct admin_source_link *link)
+struct admin_text admin_source_link_error(const struct admin_source_link *link)
 {
-    return link->error.text;
+    const char *words = link->error.text;
+    return words[0] == '\0' ? admin_text("") : admin_text("%s %s", link->source.name, words);
 }
 
 /* Explains a server that breaks off before its first reply. */
@@ -66,9 +63,9 @@ static const char *first_contact_advice(const struct admin_source_link *link)
 
 static enum torc_status lost(struct admin_source_link *link, int number)
 {
-    return admin_source_link_fail(link, TORC_IO, "has closed the connection%s%s%s",
-                                  number != 0 ? ": " : "", number != 0 ? strerror(number) : "",
-                                  first_contact_advice(link));
+    return ADMIN_FAIL_AS(TORC_IO, &link->error, "has closed the connection%s%s%s",
+                         number != 0 ? ": " : "", number != 0 ? strerror(number) : "",
+                         first_contact_advice(link));
 }
 
 static enum torc_status await(struct admin_source_link *link, short event, uint64_t timeout_ms)
@@ -80,11 +77,11 @@ static enum torc_status await(struct admin_source_link *link, short event, uint6
         if (poll(fds, 2, (int)(deadline_ms - now_ms)) > 0)
             return fds[1].revents == 0
                        ? TORC_OK
-                       : admin_source_link_fail(link, TORC_CLOSED, "is shutting down");
+                       : ADMIN_FAIL_AS(TORC_CLOSED, &link->error, "is shutting down");
         now_ms = admin_now_ms();
     } while (now_ms < deadline_ms);
-    return admin_source_link_fail(link, TORC_TIMEOUT, "has not answered for %s%s",
-                                  admin_duration(timeout_ms).text, first_contact_advice(link));
+    return ADMIN_FAIL_AS(TORC_TIMEOUT, &link->error, "has not answered for %s%s",
+                         admin_duration(timeout_ms).text, first_contact_advice(link));
 }
 
 /* ---- Bytes ---- */
@@ -127,18 +124,18 @@ static enum torc_status decrypt(struct admin_source_link *link, struct base_byte
         TLS_CLIENT_CLOSED) /* Bytes before the end count. The next read finds the end again. */
         return link->is_encrypting && link->input.size > size ? TORC_OK : lost(link, 0);
     if (step == TLS_CLIENT_UNTRUSTED)
-        return admin_source_link_fail(link, TORC_DENIED,
-                                      "has a certificate that cannot be trusted: %s. Give the "
-                                      "certificate of its CA with --source-ca",
-                                      reason);
+        return ADMIN_FAIL_AS(TORC_DENIED, &link->error,
+                             "has a certificate that cannot be trusted: %s. Give the "
+                             "certificate of its CA with --source-ca",
+                             reason);
     if (step == TLS_CLIENT_REFUSED && !link->has_heard)
-        return admin_source_link_fail(link, TORC_DENIED,
-                                      "refuses the TLS connection: %s. If it wants a client "
-                                      "certificate, give a valid one with --source-cert and "
-                                      "--source-key",
-                                      reason);
-    return admin_source_link_fail(link, TORC_IO, "breaks the rules of TLS: %s%s", reason,
-                                  first_contact_advice(link));
+        return ADMIN_FAIL_AS(TORC_DENIED, &link->error,
+                             "refuses the TLS connection: %s. If it wants a client "
+                             "certificate, give a valid one with --source-cert and "
+                             "--source-key",
+                             reason);
+    return ADMIN_FAIL_AS(TORC_IO, &link->error, "breaks the rules of TLS: %s%s", reason,
+                         first_contact_advice(link));
 }
 
 enum torc_status admin_source_link_fill(struct admin_source_link *link, uint64_t timeout_ms)
@@ -182,18 +179,17 @@ enum torc_status admin_source_link_refusal(struct admin_source_link *link, const
 {
     struct base_bytes rest = text, code = base_slice_split(&rest, ' ');
     if (base_slice_is(code, "NOAUTH"))
-        return admin_source_link_fail(link, TORC_DENIED,
-                                      "wants a password. Give it by --source-password-file, "
-                                      "--source-ask-password or " ADMIN_SOURCE_PASSWORD_VARIABLE);
+        return ADMIN_FAIL_AS(TORC_DENIED, &link->error,
+                             "wants a password. Give it by --source-password-file, "
+                             "--source-ask-password or " ADMIN_SOURCE_PASSWORD_VARIABLE);
     if (base_slice_is(code, "DENIED"))
-        return admin_source_link_fail(
-            link, TORC_DENIED,
-            "is in protected mode, and takes only connections from its "
-            "own machine. Run the tool there, or give the server a password");
+        return ADMIN_FAIL_AS(TORC_DENIED, &link->error,
+                             "is in protected mode, and takes only connections from its "
+                             "own machine. Run the tool there, or give the server a password");
     /* The user is not named: `redis://WORD@host` gives a password to some other tools. */
     if (base_slice_is(code, "NOPERM"))
-        return admin_source_link_fail(
-            link, TORC_DENIED,
+        return ADMIN_FAIL_AS(
+            TORC_DENIED, &link->error,
             "does not allow the user to run %s. Grant the right there: ACL SETUSER <user> +%s%s",
             command, command,
             strstr(command, "subscribe") != NULL       ? " allchannels"
@@ -203,10 +199,10 @@ enum torc_status admin_source_link_refusal(struct admin_source_link *link, const
                                                        : "");
     if (admin_source_text_has(rest, "unknown command") ||
         admin_source_text_has(rest, "unknown subcommand"))
-        return admin_source_link_fail(link, TORC_UNSUPPORTED,
-                                      "has no command %s: it is renamed or disabled", command);
-    return admin_source_link_fail(link, TORC_CONDITION, "answers %s with an error: %s", command,
-                                  admin_source_show(text).text);
+        return ADMIN_FAIL_AS(TORC_UNSUPPORTED, &link->error,
+                             "has no command %s: it is renamed or disabled", command);
+    return ADMIN_FAIL_AS(TORC_CONDITION, &link->error, "answers %s with an error: %s", command,
+                         admin_source_show(text).text);
 }
 
 /* Notes the command as ACL rules name it. It has no argument, so no key and no password. */
@@ -248,12 +244,12 @@ enum torc_status admin_source_receive(struct admin_source_link *link,
                        : admin_source_link_refusal(link, link->command, ret_reply->text);
         }
         if (parsed == ROUTER_TOKEN_MALFORMED)
-            return admin_source_link_fail(link, TORC_MALFORMED,
-                                          "does not answer in Redis's protocol; check the port%s",
-                                          link->tls == NULL ? first_contact_advice(link) : "");
+            return ADMIN_FAIL_AS(TORC_MALFORMED, &link->error,
+                                 "does not answer in Redis's protocol; check the port%s",
+                                 link->tls == NULL ? first_contact_advice(link) : "");
         if (input.size > ADMIN_SOURCE_REPLY_SIZE_MAX)
-            return admin_source_link_fail(link, TORC_TOO_LARGE, "answers %s with more than %d MiB",
-                                          link->command, ADMIN_SOURCE_REPLY_SIZE_MAX >> 20);
+            return ADMIN_FAIL_AS(TORC_TOO_LARGE, &link->error, "answers %s with more than %d MiB",
+                                 link->command, ADMIN_SOURCE_REPLY_SIZE_MAX >> 20);
         status = admin_source_link_fill(link, ADMIN_SOURCE_SILENCE_MS);
     }
     return status;
@@ -269,15 +265,12 @@ enum torc_status admin_source_call(struct admin_source_link *link, const struct 
 enum torc_status admin_source_ask(struct admin_source_link *link,
                                   struct admin_source_reply *ret_reply, const char *format, ...)
 {
-    char line[ASKED_SIZE_MAX];
+    struct admin_text line;
     struct base_bytes words[ASKED_WORDS_MAX];
     size_t count = 0;
-    va_list arguments;
-    va_start(arguments, format);
-    int size = vsnprintf(line, sizeof(line), format, arguments);
-    va_end(arguments);
-    TORC_ASSERT(size > 0 && size < ASKED_SIZE_MAX);
-    for (struct base_bytes rest = base_bytes_text(line); rest.size > 0;) {
+    ADMIN_FORMAT(line.text, format);
+    TORC_ASSERT(line.text[0] != '\0' && strlen(line.text) < ASKED_SIZE_MAX);
+    for (struct base_bytes rest = base_bytes_text(line.text); rest.size > 0;) {
         TORC_ASSERT(count < ASKED_WORDS_MAX);
         words[count++] = base_slice_split(&rest, ' ');
     }
@@ -308,7 +301,7 @@ static enum torc_status dial_one(struct admin_source_link *link, const struct ad
     if (link->fd >= 0)
         close(link->fd);
     link->fd = -1;
-    return admin_source_link_fail(link, TORC_IO, "cannot be reached: %s", strerror(number));
+    return ADMIN_FAIL_AS(TORC_IO, &link->error, "cannot be reached: %s", strerror(number));
 }
 
 static enum torc_status dial(struct admin_source_link *link)
@@ -318,7 +311,7 @@ static enum torc_status dial(struct admin_source_link *link)
     struct admin_text port = admin_text("%u", link->source.port);
     int result = getaddrinfo(link->source.host, port.text, &hints, &all);
     if (result != 0)
-        return admin_source_link_fail(link, TORC_IO, "cannot be reached: %s", gai_strerror(result));
+        return ADMIN_FAIL_AS(TORC_IO, &link->error, "cannot be reached: %s", gai_strerror(result));
     enum torc_status status = TORC_IO;
     for (const struct addrinfo *one = all; one != NULL && status == TORC_IO; one = one->ai_next)
         status = dial_one(link, one);
@@ -341,11 +334,10 @@ static enum torc_status handshake(struct admin_source_link *link)
         return status;
     if (!tls_client_has_name(link->tls, source->tls_name) &&
         !(source->has_moved && tls_client_has_name(link->tls, source->host)))
-        return admin_source_link_fail(
-            link, TORC_DENIED,
-            "has a certificate that is not for %s. Use a name of the "
-            "certificate in the address, or give it with --source-tls-name",
-            source->tls_name);
+        return ADMIN_FAIL_AS(TORC_DENIED, &link->error,
+                             "has a certificate that is not for %s. Use a name of the "
+                             "certificate in the address, or give it with --source-tls-name",
+                             source->tls_name);
     return bytes_send(link, &link->records);
 }
 
@@ -363,22 +355,22 @@ static enum torc_status log_in(struct admin_source_link *link)
     if (status != TORC_CONDITION && status != TORC_UNSUPPORTED)
         return status;
     if (admin_source_text_has(reply.text, "max number of clients"))
-        return admin_source_link_fail(link, TORC_BUSY, "has reached its limit of clients");
+        return ADMIN_FAIL_AS(TORC_BUSY, &link->error, "has reached its limit of clients");
     if (admin_source_text_has(reply.text, "without any password"))
-        return admin_source_link_fail(link, TORC_DENIED,
-                                      "has no password for its default user. Give none, or name a "
-                                      "user in the address: redis://USER@HOST");
+        return ADMIN_FAIL_AS(TORC_DENIED, &link->error,
+                             "has no password for its default user. Give none, or name a "
+                             "user in the address: redis://USER@HOST");
     if (source->password[0] == '\0')
         return admin_source_link_refusal(link, "auth", base_bytes_text("NOAUTH"));
-    return admin_source_link_fail(link, TORC_DENIED, "refuses the password%s",
-                                  source->user[0] != '\0'
-                                      ? ", or the user is unknown or disabled"
-                                      : " for its default user. Another user stands in the "
-                                        "address: redis://USER@HOST");
+    return ADMIN_FAIL_AS(TORC_DENIED, &link->error, "refuses the password%s",
+                         source->user[0] != '\0'
+                             ? ", or the user is unknown or disabled"
+                             : " for its default user. Another user stands in the "
+                               "address: redis://USER@HOST");
 }
 
 enum torc_status admin_source_link_open(const struct admin_source *source, int cancel_fd,
-                                        struct admin_text *error,
+                                        struct admin_error *error,
                                         struct admin_source_link **ret_link)
 {
     const struct base_allocator *allocator = base_allocator_system();
@@ -396,7 +388,7 @@ enum torc_status admin_source_link_open(const struct admin_source *source, int c
         *ret_link = link;
         return TORC_OK;
     }
-    *error = link->error;
+    ADMIN_FAIL_INTO(error, "%s", admin_source_link_error(link).text);
     admin_source_link_close(link);
     return status;
 }

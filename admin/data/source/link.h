@@ -5,6 +5,7 @@
 #ifndef TORC_ADMIN_DATA_SOURCE_LINK_H
 #define TORC_ADMIN_DATA_SOURCE_LINK_H
 
+#include "admin/cli/error.h"
 #include "admin/data/source/address.h"
 #include "admin/data/source/reply.h"
 #include "lib/base/status.h"
@@ -20,13 +21,13 @@ struct admin_source_link; /* Opaque. */
  * TORC_CLOSED and the error that the server is shutting down. -1: there is no such descriptor.
  * TORC_DENIED: the password or a certificate is wrong. Other failures may pass. */
 enum torc_status admin_source_link_open(const struct admin_source *source, int cancel_fd,
-                                        struct admin_text *error,
+                                        struct admin_error *error,
                                         struct admin_source_link **ret_link) TORC_MUST_CHECK;
 /* NULL is a no-op. */
 void admin_source_link_close(struct admin_source_link *link);
 
 /* Says why the last call has failed: a whole message, with the source's name and the remedy. */
-const char *admin_source_link_error(const struct admin_source_link *link);
+struct admin_text admin_source_link_error(const struct admin_source_link *link);
 
 /*
  * Sends a command, and waits for its reply, which is valid until the link's next call.
@@ -65,10 +66,8 @@ enum torc_status admin_source_link_fill(struct admin_source_link *link,
 /* Turns an error that the server has sent for `command` into a status and the link's error, as a call does. */
 enum torc_status admin_source_link_refusal(struct admin_source_link *link, const char *command,
                                            struct base_bytes text);
-/* Sets the link's error to the source's name, a space and this text. Returns the status. */
-enum torc_status admin_source_link_fail(struct admin_source_link *link, enum torc_status status,
-                                        const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+/* Takes a failure that the caller has found. Its words follow the source's name in the link's error. */
+struct admin_error *admin_source_link_failure(struct admin_source_link *link);
 
 /* Whether the server has answered, though perhaps with an error. */
 static inline bool admin_source_is_answered(enum torc_status status)

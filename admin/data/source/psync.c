@@ -18,9 +18,9 @@ enum {
 
 static enum torc_status malformed(struct admin_source_link *link, struct base_bytes line)
 {
-    return admin_source_link_fail(link, TORC_MALFORMED,
-                                  "does not follow Redis's replication protocol: it has sent '%s'",
-                                  admin_source_show(line).text);
+    return ADMIN_FAIL_AS(TORC_MALFORMED, admin_source_link_failure(link),
+                         "does not follow Redis's replication protocol: it has sent '%s'",
+                         admin_source_show(line).text);
 }
 
 /* Reads the next line that is not empty. It is valid until the link's next call. */
@@ -56,18 +56,18 @@ static enum torc_status refused(struct admin_source_link *link, enum torc_status
     if (status != TORC_CONDITION && status != TORC_UNSUPPORTED)
         return status;
     if (admin_source_text_has(text, "while failing over"))
-        return admin_source_link_fail(link, TORC_BUSY,
-                                      "is failing over, and its writers wait. If no replica takes "
-                                      "over, send it FAILOVER ABORT");
+        return ADMIN_FAIL_AS(TORC_BUSY, admin_source_link_failure(link),
+                             "is failing over, and its writers wait. If no replica takes "
+                             "over, send it FAILOVER ABORT");
     for (size_t i = 0; i < sizeof(passing) / sizeof(passing[0]); i++) {
         struct base_bytes rest = text;
         if (base_slice_skip(&rest, passing[i]))
             return TORC_BUSY;
     }
-    return admin_source_link_fail(link, TORC_UNSUPPORTED,
-                                  "takes no replicas: it answers %s with '%s'. A rename-command or "
-                                  "a hosted service forbids that, and --scan does without",
-                                  command, admin_source_show(text).text);
+    return ADMIN_FAIL_AS(TORC_UNSUPPORTED, admin_source_link_failure(link),
+                         "takes no replicas: it answers %s with '%s'. A rename-command or "
+                         "a hosted service forbids that, and --scan does without",
+                         command, admin_source_show(text).text);
 }
 
 static enum torc_status capabilities_send(struct admin_source_link *link)

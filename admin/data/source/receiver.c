@@ -48,7 +48,7 @@ struct receiver {
     unsigned snapshot_tries;
     uint8_t snapshot_start[SNAPSHOT_START_SIZE];
     uint64_t snapshot_received;
-    struct admin_text error;
+    struct admin_error error;
 };
 
 /* False: the thread shall end. */
@@ -69,7 +69,7 @@ static bool lacks_writes(const struct admin_source_shared *shared, struct base_b
 static enum outcome link_failure(struct receiver *receiver, enum torc_status status)
 {
     if (receiver->link != NULL)
-        receiver->error = admin_text("%s", admin_source_link_error(receiver->link));
+        ADMIN_FAIL_INTO(&receiver->error, "%s", admin_source_link_error(receiver->link).text);
     return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_MALFORMED
                ? UNFIT
                : UNAVAILABLE;
@@ -102,11 +102,11 @@ static enum outcome snapshot_failure(struct receiver *receiver, enum torc_status
         return FATAL;
     if (++receiver->snapshot_tries < SNAPSHOT_TRIES_MAX)
         return INTERRUPTED;
-    admin_text_add(&receiver->error,
-                   ". The snapshot has now failed %d times, and the source's log says why. Often "
-                   "its client-output-buffer-limit for replicas is too small for the writes that "
-                   "come meanwhile, or it lacks the memory to fork",
-                   SNAPSHOT_TRIES_MAX);
+    ADMIN_APPEND(receiver->error.text,
+                 ". The snapshot has now failed %d times, and the source's log says why. Often "
+                 "its client-output-buffer-limit for replicas is too small for the writes that "
+                 "come meanwhile, or it lacks the memory to fork",
+                 SNAPSHOT_TRIES_MAX);
     return FATAL;
 }
 
@@ -174,8 +174,8 @@ static enum outcome stream_receive(struct receiver *receiver, uint64_t offset)
         struct base_bytes input = admin_source_link_input(link);
         if (input.size == 0) {
             if (status == TORC_OK && is_lost(shared, heard_ms))
-                status = admin_source_link_fail(link, TORC_TIMEOUT, "has sent nothing for %d s",
-                                                ADMIN_SOURCE_SILENCE_MS / 1000);
+                status = ADMIN_FAIL_AS(TORC_TIMEOUT, admin_source_link_failure(link),
+                                       "has sent nothing for %d s", ADMIN_SOURCE_SILENCE_MS / 1000);
             continue;
         }
         if (!admin_source_spool_append(shared->spool, input, &receiver->error))
@@ -206,9 +206,10 @@ static enum outcome cannot_continue(struct receiver *receiver, enum admin_source
         [ADMIN_SOURCE_OUTRUN] = "its backlog no longer has the writes since then. " START_ANEW
                                 ". Raise the source's repl-backlog-size first",
     };
-    receiver->error = admin_text(
-        "%s cannot continue the stream at offset %" PRIu64 ": %s", receiver->server.name,
-        admin_source_spool_facts(receiver->shared->spool).synced.offset, reasons[verdict]);
+    ADMIN_FAIL_INTO(&receiver->error, "%s cannot continue the stream at offset %" PRIu64 ": %s",
+                    receiver->server.name,
+                    admin_source_spool_facts(receiver->shared->spool).synced.offset,
+                    reasons[verdict]);
     receiver->needs_snapshot = true;
     return verdict == ADMIN_SOURCE_UNRELATED ? UNFIT : DEAD_END;
 }
@@ -286,11 +287,13 @@ static enum outcome candidate_try(struct receiver *receiver, size_t index)
     if (status != TORC_OK)
         return link_failure(receiver, status);
     if (admin_source_info_number(info.text, "loading", 0) != 0)
-        return link_failure(
-            receiver, admin_source_link_fail(receiver->link, TORC_BUSY, "is loading its data"));
+        return link_failure(receiver,
+                            ADMIN_FAIL_AS(TORC_BUSY, admin_source_link_failure(receiver->link),
+                                          "is loading its data"));
     if (admin_source_is_shutting_down(info.text) && !lacks_writes(receiver->shared, info.text))
         return link_failure(receiver,
-                            admin_source_link_fail(receiver->link, TORC_BUSY, "is shutting down"));
+                            ADMIN_FAIL_AS(TORC_BUSY, admin_source_link_failure(receiver->link),
+                                          "is shutting down"));
     if (!admin_source_is_replica(info.text)) {
         admin_source_watcher_attach(receiver->shared->watcher, &peer);
         return primary_follow(receiver, info.text);
@@ -298,9 +301,9 @@ static enum outcome candidate_try(struct receiver *receiver, size_t index)
     if (admin_source_primary_find(info.text, &peer) &&
         candidate_insert(receiver, index + 1, &peer) && index < receiver->trusted_count)
         receiver->trusted_count++;
-    return link_failure(
-        receiver, admin_source_link_fail(receiver->link, TORC_BUSY,
-                                         "is a replica now, and its primary is not available"));
+    return link_failure(receiver,
+                        ADMIN_FAIL_AS(TORC_BUSY, admin_source_link_failure(receiver->link),
+                                      "is a replica now, and its primary is not available"));
 }
 
 /* ---- All servers ---- */
@@ -324,7 +327,7 @@ static void candidates_list(struct receiver *receiver)
 }
 
 /* Tries each server, until one has served. Returns UNAVAILABLE, INTERRUPTED or FATAL, with the reason. */
-static enum outcome round_run(struct receiver *receiver, struct admin_text *trouble)
+static enum outcome round_run(struct receiver *receiver, struct admin_error *trouble)
 {
     enum outcome result = UNAVAILABLE;
     bool needs_snapshot = false;
@@ -354,7 +357,7 @@ void *admin_source_receiver_run(void *context)
 {
     struct admin_source_shared *shared = context;
     struct receiver receiver = {.shared = shared};
-    struct admin_text trouble = {""};
+    struct admin_error trouble = {};
     int backoff_ms = 0;
     while (pause_for(shared, backoff_ms)) {
         uint64_t start_ms = admin_now_ms();

@@ -25,7 +25,7 @@ struct admin_source_replica {
 };
 
 enum torc_status admin_source_replica_open(const struct admin_source_replica_config *config,
-                                           struct admin_text *error,
+                                           struct admin_error *error,
                                            struct admin_source_replica **ret_replica)
 {
     struct admin_source_spool *spool = NULL;
@@ -63,7 +63,7 @@ void admin_source_replica_start(struct admin_source_replica *replica)
     const char *reason = strerror(errno);
     pthread_mutex_lock(&shared->mutex);
     shared->state.has_failed = true;
-    shared->state.trouble = admin_text("cannot start a thread: %s", reason);
+    ADMIN_FAIL_INTO(&shared->state.trouble, "cannot start a thread: %s", reason);
     pthread_mutex_unlock(&shared->mutex);
 }
 
@@ -154,7 +154,7 @@ void admin_source_replica_release(struct admin_source_replica *replica, uint64_t
 /* ---- Reading ---- */
 
 /* Gives the stream the next bytes of the spool, if there are any. */
-static enum torc_status piece_read(struct admin_source_replica *replica, struct admin_text *error)
+static enum torc_status piece_read(struct admin_source_replica *replica, struct admin_error *error)
 {
     struct base_bytes piece;
     enum torc_status status =
@@ -167,7 +167,7 @@ static enum torc_status piece_read(struct admin_source_replica *replica, struct 
 }
 
 enum torc_status admin_source_replica_seek(struct admin_source_replica *replica, uint64_t offset,
-                                           struct admin_text *error)
+                                           struct admin_error *error)
 {
     admin_source_stream_fini(&replica->stream);
     admin_source_stream_init(&replica->stream, base_allocator_system(), offset, COMMAND_SIZE_MAX);
@@ -179,7 +179,7 @@ enum torc_status admin_source_replica_seek(struct admin_source_replica *replica,
 
 /* Waits until the spool has bytes that the stream lacks. */
 static enum torc_status bytes_await(struct admin_source_replica *replica,
-                                    const struct timespec *deadline, struct admin_text *error)
+                                    const struct timespec *deadline, struct admin_error *error)
 {
     struct admin_source_shared *shared = &replica->shared;
     enum torc_status status = TORC_OK;
@@ -199,7 +199,7 @@ static enum torc_status bytes_await(struct admin_source_replica *replica,
 }
 
 enum torc_status admin_source_replica_read(struct admin_source_replica *replica,
-                                           uint64_t timeout_ms, struct admin_text *error,
+                                           uint64_t timeout_ms, struct admin_error *error,
                                            struct admin_source_command *ret_command)
 {
     TORC_ASSERT(replica->has_sought);
@@ -217,10 +217,10 @@ enum torc_status admin_source_replica_read(struct admin_source_replica *replica,
     }
     if (parsed == ROUTER_TOKEN_WHOLE)
         return TORC_OK;
-    *error = admin_text(
+    return ADMIN_FAIL_AS(
+        TORC_MALFORMED, error,
         "the source's write at offset %" PRIu64 " is larger than %d MiB or malformed (%s). torc "
         "cannot apply it. Keep the application from making such writes, and begin the import anew",
         replica->stream.offset, COMMAND_SIZE_MAX >> 20,
         admin_source_show(base_bytes_text(replica->stream.flaw)).text);
-    return TORC_MALFORMED;
 }

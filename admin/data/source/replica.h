@@ -10,6 +10,7 @@
 #ifndef TORC_ADMIN_DATA_SOURCE_REPLICA_H
 #define TORC_ADMIN_DATA_SOURCE_REPLICA_H
 
+#include "admin/cli/error.h"
 #include "admin/data/source/address.h"
 #include "admin/data/source/position.h"
 #include "admin/data/source/stream.h"
@@ -52,7 +53,7 @@ struct admin_source_state {
     bool has_failed;
     bool needs_snapshot; /* The reason is that no server can continue the stream. */
     /* Without a failure, this says why the thread is not connected, or is empty. */
-    struct admin_text trouble;
+    struct admin_error trouble;
 };
 
 struct admin_source_replica_config {
@@ -65,7 +66,7 @@ struct admin_source_replica_config {
  * if the spool can be continued, and otherwise WAITING. TORC_LOCKED: another process uses the directory. */
 enum torc_status
 admin_source_replica_open(const struct admin_source_replica_config *config,
-                          struct admin_text *error,
+                          struct admin_error *error,
                           struct admin_source_replica **ret_replica) TORC_MUST_CHECK;
 /* Starts the thread, which must not be running. A failure shows in the state. */
 void admin_source_replica_start(struct admin_source_replica *replica);
@@ -91,13 +92,13 @@ void admin_source_replica_drop_snapshot(struct admin_source_replica *replica);
 /* Makes the next read begin at the snapshot's offset, or at the end of a command. TORC_NOT_FOUND: the spool
  * does not have that offset. */
 enum torc_status admin_source_replica_seek(struct admin_source_replica *replica, uint64_t offset,
-                                           struct admin_text *error) TORC_MUST_CHECK;
+                                           struct admin_error *error) TORC_MUST_CHECK;
 /* Reads the next synced command, be it PING, SELECT, MULTI or REPLCONF. TORC_TIMEOUT: none has come in this
  * time, which may be 0. After any other failure `error` says what to do: the spool is damaged, or the thread has
  * given up and all commands are read. */
 enum torc_status
 admin_source_replica_read(struct admin_source_replica *replica, uint64_t timeout_ms,
-                          struct admin_text *error,
+                          struct admin_error *error,
                           struct admin_source_command *ret_command) TORC_MUST_CHECK;
 /* Says that no seek will go below this offset, because the cluster has applied the stream up to it. Cheap
  * enough for each batch. */

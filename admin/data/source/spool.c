@@ -86,27 +86,29 @@ static struct admin_text segment_name(uint64_t offset)
 }
 
 static bool errno_explain(const struct admin_source_spool *spool, const char *verb,
-                          struct admin_text *error)
+                          struct admin_error *error)
 {
     if (errno == ENOSPC || errno == EDQUOT)
-        *error = admin_text(
+        ADMIN_FAIL_INTO(
+            error,
             "the disk of the spool %.1000s is full; the tool leaves %d MiB free. Make room "
             "there, or move the directory to a larger disk. Then run the command again, "
             "before the source's backlog has been overwritten",
             spool->dir, ADMIN_SOURCE_DISK_RESERVE >> 20);
     else
-        *error = admin_text("cannot %s the spool %.1000s: %s", verb, spool->dir, strerror(errno));
+        ADMIN_FAIL_INTO(error, "cannot %s the spool %.1000s: %s", verb, spool->dir,
+                        strerror(errno));
     return false;
 }
 
 static enum torc_status damaged(const struct admin_source_spool *spool, const char *name,
-                                struct admin_text *error)
+                                struct admin_error *error)
 {
-    *error =
-        admin_text("the spool %.1000s is damaged: its file %s is missing, cannot be read or has "
-                   "changed. " START_AGAIN,
-                   spool->dir, name);
-    return TORC_DAMAGED;
+    return ADMIN_FAIL_AS(
+        TORC_DAMAGED, error,
+        "the spool %.1000s is damaged: its file %s is missing, cannot be read or has "
+        "changed. " START_AGAIN,
+        spool->dir, name);
 }
 
 struct admin_source_spool_facts admin_source_spool_facts(struct admin_source_spool *spool)
@@ -165,7 +167,7 @@ static size_t record_read(struct admin_source_spool *spool, uint64_t id, struct 
 /* ---- The head ---- */
 
 static bool head_write(struct admin_source_spool *spool,
-                       const struct admin_source_spool_facts *facts, struct admin_text *error)
+                       const struct admin_source_spool_facts *facts, struct admin_error *error)
 {
     const struct base_whole_file file = {
         .path = spool->head_path, .mode = 0600, .draft_ending = ".new"};
@@ -182,7 +184,7 @@ static bool head_write(struct admin_source_spool *spool,
 }
 
 /* Leaves the id 0 if there is no head. */
-static enum torc_status head_read(struct admin_source_spool *spool, struct admin_text *error)
+static enum torc_status head_read(struct admin_source_spool *spool, struct admin_error *error)
 {
     struct admin_source_spool_facts *facts = &spool->facts;
     uint8_t head[HEAD_SIZE + 1];
@@ -212,7 +214,7 @@ static int segment_compare(const void *a, const void *b)
     return first->offset < second->offset ? -1 : first->offset > second->offset;
 }
 
-static bool segments_list(struct admin_source_spool *spool, struct admin_text *error)
+static bool segments_list(struct admin_source_spool *spool, struct admin_error *error)
 {
     DIR *dir = opendir(spool->dir);
     if (dir == NULL)
@@ -251,7 +253,7 @@ void admin_source_spool_clear(struct admin_source_spool *spool)
 
 /* Finds the end of the stream. A killed process may have left records that it had not synced, so they are
  * synced here, before anybody reads them. */
-static bool newest_recover(struct admin_source_spool *spool, struct admin_text *error)
+static bool newest_recover(struct admin_source_spool *spool, struct admin_error *error)
 {
     struct segment *newest = &spool->segments[spool->segment_count - 1];
     spool->fd =
@@ -269,7 +271,7 @@ static bool newest_recover(struct admin_source_spool *spool, struct admin_text *
     return true;
 }
 
-static enum torc_status recover(struct admin_source_spool *spool, struct admin_text *error)
+static enum torc_status recover(struct admin_source_spool *spool, struct admin_error *error)
 {
     struct admin_source_spool_facts *facts = &spool->facts;
     struct stat snapshot;
@@ -291,7 +293,7 @@ static enum torc_status recover(struct admin_source_spool *spool, struct admin_t
     return fsync(spool->dir_fd) == 0 || errno_explain(spool, "sync", error) ? TORC_OK : TORC_IO;
 }
 
-static enum torc_status lock(struct admin_source_spool *spool, struct admin_text *error)
+static enum torc_status lock(struct admin_source_spool *spool, struct admin_error *error)
 {
     if (mkdir(spool->dir, 0700) == 0 ? !base_directory_sync(admin_path(spool->dir, "..").text)
                                      : errno != EEXIST) {
@@ -305,14 +307,14 @@ static enum torc_status lock(struct admin_source_spool *spool, struct admin_text
         (void)errno_explain(spool, spool->dir_fd < 0 ? "open" : "lock", error);
         return TORC_IO;
     }
-    *error = admin_text(
+    return ADMIN_FAIL_AS(
+        TORC_LOCKED, error,
         "another process is using the spool %.1000s. Let that import continue, or stop it first",
         spool->dir);
-    return TORC_LOCKED;
 }
 
 enum torc_status admin_source_spool_open(const char *dir, uint64_t size_max,
-                                         struct admin_text *error,
+                                         struct admin_error *error,
                                          struct admin_source_spool **ret_spool)
 {
     struct admin_source_spool *spool = base_alloc_zero(base_allocator_system(), sizeof(*spool));
@@ -355,7 +357,8 @@ void admin_source_spool_close(struct admin_source_spool *spool, bool removes)
 
 /* ---- Writing ---- */
 
-static bool file_begin(struct admin_source_spool *spool, const char *name, struct admin_text *error)
+static bool file_begin(struct admin_source_spool *spool, const char *name,
+                       struct admin_error *error)
 {
     fd_close(&spool->fd);
     spool->file_size = 0;
@@ -365,20 +368,19 @@ static bool file_begin(struct admin_source_spool *spool, const char *name, struc
 }
 
 static bool file_write(struct admin_source_spool *spool, struct base_bytes bytes,
-                       struct admin_text *error)
+                       struct admin_error *error)
 {
     struct admin_source_spool_facts facts = admin_source_spool_facts(spool);
-    if (facts.size + bytes.size > spool->size_max) {
-        *error =
-            admin_text("the spool %.1000s is full: %s. Run the command again with a larger "
-                       "--spool-size-max than %s%s",
-                       spool->dir,
-                       facts.id == 0 ? "the snapshot does not fit"
-                                     : "the source has written more than the cluster has applied",
-                       admin_bytes(spool->size_max).text,
-                       facts.id == 0 ? "" : ", before the source's backlog has been overwritten");
-        return false;
-    }
+    if (facts.size + bytes.size > spool->size_max)
+        return ADMIN_FAIL_INTO(
+            error,
+            "the spool %.1000s is full: %s. Run the command again with a larger "
+            "--spool-size-max than %s%s",
+            spool->dir,
+            facts.id == 0 ? "the snapshot does not fit"
+                          : "the source has written more than the cluster has applied",
+            admin_bytes(spool->size_max).text,
+            facts.id == 0 ? "" : ", before the source's backlog has been overwritten");
     if (!admin_source_disk_write(spool->fd, bytes))
         return errno_explain(spool, "write", error);
     spool->file_size += bytes.size;
@@ -390,12 +392,12 @@ static bool file_write(struct admin_source_spool *spool, struct base_bytes bytes
     return true;
 }
 
-static bool file_sync(struct admin_source_spool *spool, struct admin_text *error)
+static bool file_sync(struct admin_source_spool *spool, struct admin_error *error)
 {
     return fdatasync(spool->fd) == 0 || errno_explain(spool, "sync", error);
 }
 
-bool admin_source_spool_begin(struct admin_source_spool *spool, struct admin_text *error)
+bool admin_source_spool_begin(struct admin_source_spool *spool, struct admin_error *error)
 {
     pthread_mutex_lock(&spool->mutex);
     TORC_ASSERT(spool->facts.id == 0);
@@ -405,7 +407,7 @@ bool admin_source_spool_begin(struct admin_source_spool *spool, struct admin_tex
 }
 
 bool admin_source_spool_add_snapshot(struct admin_source_spool *spool, struct base_bytes piece,
-                                     struct admin_text *error)
+                                     struct admin_error *error)
 {
     uint64_t syncs = spool->file_size / SNAPSHOT_SYNC_SIZE;
     return file_write(spool, piece, error) &&
@@ -414,7 +416,7 @@ bool admin_source_spool_add_snapshot(struct admin_source_spool *spool, struct ba
 
 bool admin_source_spool_commit(struct admin_source_spool *spool,
                                const struct admin_source_position *position, uint64_t database,
-                               struct admin_text *error)
+                               struct admin_error *error)
 {
     struct admin_source_spool_facts facts = {.snapshot_offset = position->offset,
                                              .snapshot_database = database,
@@ -435,7 +437,7 @@ bool admin_source_spool_commit(struct admin_source_spool *spool,
 
 /* Writes one record, in a new segment if the newest one is full. All earlier records are synced. */
 static bool record_append(struct admin_source_spool *spool, struct base_bytes content,
-                          struct admin_text *error)
+                          struct admin_error *error)
 {
     struct admin_source_spool_facts facts = admin_source_spool_facts(spool);
     uint64_t offset = facts.synced.offset;
@@ -453,7 +455,7 @@ static bool record_append(struct admin_source_spool *spool, struct base_bytes co
 }
 
 bool admin_source_spool_append(struct admin_source_spool *spool, struct base_bytes bytes,
-                               struct admin_text *error)
+                               struct admin_error *error)
 {
     while (bytes.size > 0) {
         size_t size = bytes.size < RECORD_SIZE_MAX ? bytes.size : RECORD_SIZE_MAX;
@@ -469,7 +471,7 @@ bool admin_source_spool_append(struct admin_source_spool *spool, struct base_byt
 }
 
 bool admin_source_spool_set_id(struct admin_source_spool *spool,
-                               const char id[ADMIN_SOURCE_ID_SIZE], struct admin_text *error)
+                               const char id[ADMIN_SOURCE_ID_SIZE], struct admin_error *error)
 {
     struct admin_source_spool_facts facts = admin_source_spool_facts(spool);
     if (strcmp(facts.synced.id, id) == 0)
@@ -499,18 +501,17 @@ static uint64_t segment_find(struct admin_source_spool *spool, uint64_t offset)
 }
 
 enum torc_status admin_source_spool_read(struct admin_source_spool *spool, uint64_t offset,
-                                         struct admin_text *error, struct base_bytes *ret_bytes)
+                                         struct admin_error *error, struct base_bytes *ret_bytes)
 {
     struct admin_source_spool_facts facts = admin_source_spool_facts(spool);
     struct cursor *cursor = &spool->cursor;
     size_t size = 0;
-    if (facts.id == 0 || offset < facts.first_offset || offset > facts.synced.offset) {
-        *error = admin_text("the spool %.1000s has the source's writes from offset %" PRIu64
-                            " to %" PRIu64 ", but the cluster needs them from %" PRIu64
-                            " on. " START_AGAIN,
-                            spool->dir, facts.first_offset, facts.synced.offset, offset);
-        return TORC_NOT_FOUND;
-    }
+    if (facts.id == 0 || offset < facts.first_offset || offset > facts.synced.offset)
+        return ADMIN_FAIL_AS(TORC_NOT_FOUND, error,
+                             "the spool %.1000s has the source's writes from offset %" PRIu64
+                             " to %" PRIu64 ", but the cluster needs them from %" PRIu64
+                             " on. " START_AGAIN,
+                             spool->dir, facts.first_offset, facts.synced.offset, offset);
     if (offset == facts.synced.offset) {
         *ret_bytes = base_bytes_text("");
         return TORC_OK;

@@ -43,8 +43,7 @@ static bool primary_check(struct admin_source_topology *topology)
     struct admin_source_visit visit;
     const char *name = topology->source->name;
     if (!admin_source_visit_begin(topology->source, NULL, ADMIN_SOURCE_SILENCE_MS, &visit))
-        return ADMIN_FAIL_INTO(topology->error.text, "%s does not answer on a new connection",
-                               name);
+        return ADMIN_FAIL_INTO(&topology->error, "%s does not answer on a new connection", name);
     /* FAILOVER pauses the writers, so the source would pass for quiet. */
     const struct base_bytes state = admin_source_info_text(visit.info, "master_failover_state");
     bool stays = !admin_source_is_replica(visit.info) &&
@@ -53,7 +52,7 @@ static bool primary_check(struct admin_source_topology *topology)
                 admin_source_show(admin_source_info_text(visit.info, "master_replid")).text);
     neighbours_note(topology, &visit);
     admin_source_visit_end(&visit);
-    return stays || ADMIN_FAIL_INTO(topology->error.text,
+    return stays || ADMIN_FAIL_INTO(&topology->error,
                                     "%s is failing over. Run this command again afterwards", name);
 }
 
@@ -85,12 +84,12 @@ static bool replica_check(struct admin_source_topology *topology,
                 "that it takes no writes\n",
                 peer_show(at).text);
     else if (!is_replica)
-        return ADMIN_FAIL_INTO(topology->error.text,
+        return ADMIN_FAIL_INTO(&topology->error,
                                ADMIN_SOURCE_PROMOTED
                                ": %s. Run this command again after the failover",
                                peer_show(at).text);
     else if (is_writable)
-        return ADMIN_FAIL_INTO(topology->error.text,
+        return ADMIN_FAIL_INTO(&topology->error,
                                "the source's replica %s takes writes, and these never reach the "
                                "cluster. Send it CONFIG SET replica-read-only yes",
                                peer_show(at).text);
@@ -134,13 +133,13 @@ static bool sentinel_ask(struct admin_source_topology *topology)
               "primary. That needs " RIGHTS "\n",
               stderr);
     else if (status != TORC_OK)
-        return ADMIN_FAIL_INTO(topology->error.text,
+        return ADMIN_FAIL_INTO(&topology->error,
                                "no Sentinel confirms that %s is the primary, so a failover may "
                                "come. End any CLIENT PAUSE, and check the Sentinels",
                                name);
     else if (!is_source(topology, &named))
         return ADMIN_FAIL_INTO(
-            topology->error.text,
+            &topology->error,
             "Sentinel names %s as the primary, and not %s. Run this command again "
             "after the failover. If both are one server, give this command Sentinel's "
             "address for it, or send each Sentinel SENTINEL REMOVE <name>",
@@ -156,13 +155,13 @@ static bool sentinels_check(struct admin_source_topology *topology)
         return true;
     if (topology->pauses && topology->sentinels == ADMIN_SOURCE_HAS_SENTINEL)
         return ADMIN_FAIL_INTO(
-            topology->error.text,
+            &topology->error,
             "Sentinel monitors %s. It would take a pause for a failure, and promote a replica "
             "whose writes never reach the cluster. Stop the writers yourself and leave "
             "--pause-writers out, or first send each Sentinel SENTINEL REMOVE <name>",
             name);
     if (topology->pauses && topology->replica_count > 0)
-        return ADMIN_FAIL_INTO(topology->error.text,
+        return ADMIN_FAIL_INTO(&topology->error,
                                "%s does not tell whether Sentinel monitors it, which would fail "
                                "over during a pause. Stop the writers yourself and leave "
                                "--pause-writers out, or send it and its replicas " RIGHTS,

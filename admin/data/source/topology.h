@@ -5,6 +5,7 @@
 #ifndef TORC_ADMIN_DATA_SOURCE_TOPOLOGY_H
 #define TORC_ADMIN_DATA_SOURCE_TOPOLOGY_H
 
+#include "admin/cli/error.h"
 #include "admin/data/source/sentinel.h"
 
 enum { ADMIN_SOURCE_MEMBERS_MAX = 64 };
@@ -19,7 +20,7 @@ struct admin_source_member {
 struct admin_source_topology { /* The caller sets the first two fields, and zeroes the rest. */
     const struct admin_source *source;
     bool pauses;
-    struct admin_text error;
+    struct admin_error error;
     char id[ADMIN_SOURCE_SHOWN_SIZE]; /* The source's replication id. */
     struct admin_source_member replicas[ADMIN_SOURCE_MEMBERS_MAX]; /* Also those of replicas. */
     size_t replica_count;

@@ -101,7 +101,8 @@ static void figures_add(json_t *result, const struct admin_figures *figures, siz
         ADMIN_JSON_APPEND(vnodes, "vnode", top[i].vnode, "shard", top[i].shard, "usage",
                           admin_figure_json(&top[i]));
     free(top);
-    ADMIN_JSON_SET(result, "vnodes", vnodes, "usage_missing", admin_json_label(figures->missing));
+    ADMIN_JSON_SET(result, "vnodes", vnodes, "usage_missing",
+                   admin_json_label(figures->missing.text));
 }
 
 static void missing_print(const json_t *missing)

@@ -135,8 +135,8 @@ static void ring_print_json(const struct ring_facts *facts)
                                 "moves", admin_map_moves_left(map), "groups", groups_json(facts),
                                 "owners", owners, "vnode_usage",
                                 admin_figures_columns_json(&facts->figures), "usage_missing",
-                                admin_json_label(facts->figures.missing), "decisions", decisions,
-                                "decided_by", decided_by));
+                                admin_json_label(facts->figures.missing.text), "decisions",
+                                decisions, "decided_by", decided_by));
 }
 
 /* ---- The command ---- */

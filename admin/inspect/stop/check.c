@@ -82,10 +82,10 @@ static bool reserve(struct check *check)
     notify_all(check, false /* withdraws */);
     judge(check);
     uint32_t unreserved = find_unreserved(check);
-    if (verdict->answer == ADMIN_STOP_YES && unreserved != 0) {
-        *verdict = (struct admin_stop_verdict){ADMIN_STOP_NOT_NOW, "not_reserved", .text = ""};
-        ADMIN_APPEND(verdict->text, "node %u has not taken the reservation", unreserved);
-    }
+    if (verdict->answer == ADMIN_STOP_YES && unreserved != 0)
+        *verdict = (struct admin_stop_verdict){
+            ADMIN_STOP_NOT_NOW, "not_reserved",
+            .why = admin_text("node %u has not taken the reservation", unreserved)};
     if (verdict->answer != ADMIN_STOP_YES)
         notify_all(check, true /* withdraws */);
     return verdict->answer == ADMIN_STOP_YES;
@@ -113,7 +113,7 @@ void admin_stop_check(struct admin_view *view, const struct admin_stop_subject *
             ret_verdict->answer == ADMIN_STOP_YES && manner.reserves && !reserve(&check);
         if (ret_verdict->answer != ADMIN_STOP_NOT_NOW || !admin_wait_next(&wait))
             return;
-        admin_wait_say(&wait, "waiting: %s", ret_verdict->text);
+        admin_wait_say(&wait, "waiting: %s", ret_verdict->why.text);
         if (collides) { /* Both checks may have withdrawn, and must not try again in step. */
             admin_wait_delay(base_prng_range(&prng, 0, BACK_OFF_MS_MAX));
             admin_view_refresh(view);

@@ -31,8 +31,8 @@ static void print_json(const struct command *command)
     for (size_t i = 0; i < command->subject.node_count; i++)
         json_array_append_new(nodes, json_integer(command->subject.nodes[i]));
     admin_json_print(ADMIN_JSON("ok", json_boolean(verdict->answer == ADMIN_STOP_YES), "reason",
-                                verdict->reason, "text", verdict->text, "nodes", nodes, "groups",
-                                verdict->group_count));
+                                verdict->reason, "text", verdict->why.text, "nodes", nodes,
+                                "groups", verdict->group_count));
 }
 
 static void print_text(const struct command *command)
@@ -50,7 +50,7 @@ static void print_text(const struct command *command)
            verdict->answer == ADMIN_STOP_YES       ? "may stop"
            : verdict->answer == ADMIN_STOP_NOT_NOW ? "may not stop now"
                                                    : "cannot stop without an outage",
-           verdict->text);
+           verdict->why.text);
     if (verdict->group_count > 1)
         printf("%u shards forbid the stop.\n", verdict->group_count);
     if (verdict->answer == ADMIN_STOP_NOT_NOW)

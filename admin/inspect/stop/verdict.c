@@ -1,6 +1,5 @@
 #include "admin/inspect/stop/verdict.h"
 
-#include "admin/cli/text.h"
 #include "admin/client/lag.h"
 
 enum {
@@ -263,76 +262,61 @@ static bool is_changing(const struct group *group)
     return false;
 }
 
-/* Returns whether the caller is to write the text. That is so for the first of the worst refusals. */
-static bool refuse(struct admin_stop_verdict *verdict, enum admin_stop_answer answer,
-                   const char *reason)
-{
-    if (answer <= verdict->answer)
-        return false;
-    verdict->answer = answer;
-    verdict->reason = reason;
-    verdict->text[0] = '\0';
-    return true;
-}
-
-static void describe_minority(const struct group *group, enum stage stage, char *text)
+static struct admin_text minority_text(const struct group *group, enum stage stage)
 {
     struct tally tally = tally_of(group, stage);
-    admin_append(text, ADMIN_STOP_TEXT_SIZE, "shard %u would have %u of %u voters%s, and needs %u",
-                 group->id, tally.left, tally.voters,
-                 stage == NOW ? "" : " while it replaces a replica", tally.needed);
+    struct admin_text text =
+        admin_text("shard %u would have %u of %u voters%s, and needs %u", group->id, tally.left,
+                   tally.voters, stage == NOW ? "" : " while it replaces a replica", tally.needed);
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
         if (!votes_at(group, member, stage) || member->stops || member->flaw == NULL)
             continue;
         const struct cluster_map_node *node =
             cluster_map_find_node(&group->view->map, member->node);
-        admin_append(text, ADMIN_STOP_TEXT_SIZE, "; node %u", member->node);
+        admin_text_add(&text, "; node %u", member->node);
         if (node != NULL && node->host[0] != '\0')
-            admin_append(text, ADMIN_STOP_TEXT_SIZE, " on %s", node->host);
-        admin_append(text, ADMIN_STOP_TEXT_SIZE, " %s", member->flaw);
+            admin_text_add(&text, " on %s", node->host);
+        admin_text_add(&text, " %s", member->flaw);
     }
+    return text;
 }
 
-/* Returns whether the group allows the stop. */
-static bool judge_group(struct group *group, const struct admin_stop_marks *marks,
-                        struct admin_stop_verdict *verdict)
+static const struct admin_stop_verdict allowed = {
+    ADMIN_STOP_YES, "ok", .why = {"each of its shards keeps a majority that has caught up"}};
+
+static struct admin_stop_verdict judge_group(struct group *group,
+                                             const struct admin_stop_marks *marks)
 {
     uint64_t mark;
     if (!is_affected(group))
-        return true;
+        return allowed;
     struct tally at_best = tally_of(group, NOW); /* No member has a flaw yet. */
-    if (at_best.left < at_best.needed && !is_changing(group)) {
-        if (refuse(verdict, ADMIN_STOP_NEVER, "too_few_replicas"))
-            admin_append(
-                verdict->text, ADMIN_STOP_TEXT_SIZE,
+    if (at_best.left < at_best.needed && !is_changing(group))
+        return (struct admin_stop_verdict){
+            ADMIN_STOP_NEVER, "too_few_replicas",
+            .why = admin_text(
                 "shard %u would lose %u of its %u replica%s, and with that its majority. %s",
                 group->id, at_best.voters - at_best.left, at_best.voters,
                 at_best.voters == 1 ? "" : "s",
                 at_best.voters >= 3 ? "Stop fewer nodes at a time"
                                     : "To stop without an outage, a shard needs three replicas on "
-                                      "different machines");
-        return false;
-    }
-    if (group->leader == NULL || !find_mark(marks, group->id, &mark)) {
-        if (refuse(verdict, ADMIN_STOP_NOT_NOW, "no_leader"))
-            admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE,
-                         "shard %u has no leader, or had none a moment ago", group->id);
-        return false;
-    }
+                                      "different machines")};
+    if (group->leader == NULL || !find_mark(marks, group->id, &mark))
+        return (struct admin_stop_verdict){
+            ADMIN_STOP_NOT_NOW, "no_leader",
+            .why = admin_text("shard %u has no leader, or had none a moment ago", group->id)};
     for (size_t i = 0; i < group->count; i++)
         group->members[i].flaw = flaw_of(group, &group->members[i], mark);
     find_cut_links(group);
     find_voters_between(group);
     for (enum stage stage = NOW; stage < STAGE_COUNT; stage++) {
         struct tally tally = tally_of(group, stage);
-        if (tally.left >= tally.needed)
-            continue;
-        if (refuse(verdict, ADMIN_STOP_NOT_NOW, "no_majority"))
-            describe_minority(group, stage, verdict->text);
-        return false;
+        if (tally.left < tally.needed)
+            return (struct admin_stop_verdict){ADMIN_STOP_NOT_NOW, "no_majority",
+                                               .why = minority_text(group, stage)};
     }
-    return true;
+    return allowed;
 }
 
 /* ---- Routers ---- */
@@ -345,9 +329,8 @@ static const char *router_flaw(const struct admin_router *router, uint64_t settl
     return is_new ? "has only just started" : NULL;
 }
 
-static void judge_routers(const struct admin_routers *routers,
-                          const struct admin_stop_subject *subject,
-                          struct admin_stop_verdict *verdict)
+static struct admin_stop_verdict judge_routers(const struct admin_routers *routers,
+                                               const struct admin_stop_subject *subject)
 {
     const struct admin_router *stopping = NULL, *other = NULL;
     for (size_t i = 0; i < routers->count; i++) {
@@ -356,23 +339,24 @@ static void judge_routers(const struct admin_routers *routers,
         if (subject->has_router(subject->context, router))
             stopping = admin_router_is_ready(router) ? router : stopping;
         else if (router_flaw(router, subject->settle_ms) == NULL)
-            return;
+            return allowed;
         else if (other == NULL || serves)
             other = router;
     }
     bool is_only = other == NULL && routers->is_complete;
-    if (stopping == NULL ||
-        !refuse(verdict, is_only ? ADMIN_STOP_NEVER : ADMIN_STOP_NOT_NOW, "last_router"))
-        return;
-    admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE,
-                 "without the router at %s, Redis clients would have none", stopping->address);
+    if (stopping == NULL)
+        return allowed;
+    struct admin_text why =
+        admin_text("without the router at %s, Redis clients would have none", stopping->address);
     if (other != NULL)
-        admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE, "; the router at %s %s", other->address,
-                     router_flaw(other, subject->settle_ms));
+        admin_text_add(&why, "; the router at %s %s", other->address,
+                       router_flaw(other, subject->settle_ms));
     else
-        admin_append(verdict->text, ADMIN_STOP_TEXT_SIZE, "%s",
-                     is_only ? ". Start a router on another machine first"
-                             : " that the nodes know yet");
+        admin_text_add(&why, "%s",
+                       is_only ? ". Start a router on another machine first"
+                               : " that the nodes know yet");
+    return (struct admin_stop_verdict){is_only ? ADMIN_STOP_NEVER : ADMIN_STOP_NOT_NOW,
+                                       "last_router", .why = why};
 }
 
 void admin_stop_judge(const struct admin_view *view, const struct admin_routers *routers,
@@ -380,17 +364,20 @@ void admin_stop_judge(const struct admin_view *view, const struct admin_routers 
                       const struct admin_stop_subject *subject,
                       struct admin_stop_verdict *ret_verdict)
 {
-    *ret_verdict = (struct admin_stop_verdict){
-        .answer = ADMIN_STOP_YES,
-        .reason = "ok",
-        .text = "each of its shards keeps a majority that has caught up"};
+    struct admin_stop_verdict worst = allowed,
+                              verdict; /* The first of the worst refusals counts. */
+    uint32_t group_count = 0;
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         const struct cluster_map_group *mapped = &view->map.groups[g];
         struct group group = {view, subject, mapped->id,
                               admin_status_shard(&view->status, mapped->id).leader, .count = 0};
         list_members(&group, mapped);
-        ret_verdict->group_count += !judge_group(&group, marks, ret_verdict);
+        verdict = judge_group(&group, marks);
+        group_count += verdict.answer != ADMIN_STOP_YES;
+        if (verdict.answer > worst.answer)
+            worst = verdict;
     }
-    if (subject->has_router != NULL)
-        judge_routers(routers, subject, ret_verdict);
+    verdict = subject->has_router != NULL ? judge_routers(routers, subject) : allowed;
+    *ret_verdict = verdict.answer > worst.answer ? verdict : worst;
+    ret_verdict->group_count = group_count;
 }

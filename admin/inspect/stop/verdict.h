@@ -5,10 +5,9 @@
 #ifndef TORC_ADMIN_INSPECT_STOP_VERDICT_H
 #define TORC_ADMIN_INSPECT_STOP_VERDICT_H
 
+#include "admin/cli/text.h"
 #include "admin/client/routers.h"
 #include "admin/client/view.h"
-
-enum { ADMIN_STOP_TEXT_SIZE = 1024 };
 
 /* The values are exit statuses. */
 enum admin_stop_answer {
@@ -39,8 +38,8 @@ struct admin_stop_verdict {
     enum admin_stop_answer answer;
     /* For programs: "ok", "no_leader", "no_majority", "too_few_replicas", "last_router" or "not_reserved". */
     const char *reason;
-    uint32_t group_count; /* The groups that forbid the stop. `text` is about one of them. */
-    char text[ADMIN_STOP_TEXT_SIZE];
+    uint32_t group_count; /* The groups that forbid the stop. `why` is about one of them. */
+    struct admin_text why;
 };
 
 bool admin_stop_has_node(const struct admin_stop_subject *subject, uint32_t node);

@@ -75,7 +75,7 @@ static int key_add(const struct adoption *adoption, const struct net_key *half,
     const struct admin_access_edit edit = {.add_keys = &key, .add_count = 1};
     const struct admin_outcome outcome = admin_access_send(adoption->map, edit, ret_version);
     if (outcome.status != TORC_OK)
-        return admin_fail("%s/%s.key was not added: %s", adoption->dir, key.name, outcome.text);
+        return admin_fail("%s/%s.key was not added: %s", adoption->dir, key.name, outcome.why.text);
     return 0;
 }
 

@@ -154,33 +154,30 @@ static const char *split(struct base_bytes text, struct admin_invite *invite)
                         : "it is cut off before the line `== end`";
 }
 
-/* False: `flaw` says what is wrong with the file. */
-static bool check(struct admin_invite *invite, enum admin_invite_file file,
-                  char flaw[NET_KEY_ERROR_SIZE])
+/* Returns what is wrong with the file, or NULL. */
+static const char *flaw_of(struct admin_invite *invite, enum admin_invite_file file)
 {
     struct base_bytes content = admin_invite_content(invite, file);
     struct net_key_pair pair;
-    snprintf(flaw, NET_KEY_ERROR_SIZE, "it is missing");
     if (content.size == 0)
-        return file == ADMIN_INVITE_CLUSTER_KEY;
+        return file == ADMIN_INVITE_CLUSTER_KEY ? NULL : "it is missing";
     if (file == ADMIN_INVITE_CLUSTER_FILE)
-        return net_cluster_file_parse(content, flaw, &invite->cluster);
+        return net_cluster_file_parse(content, admin_why, &invite->cluster) ? NULL : admin_why;
     if (file == ADMIN_INVITE_TLS_KEY || file == ADMIN_INVITE_TLS_CERT)
-        return true;
-    if (!net_key_pair_parse(content, flaw, &pair))
-        return false;
+        return NULL;
+    if (!net_key_pair_parse(content, admin_why, &pair))
+        return admin_why;
     explicit_bzero(pair.secret, sizeof(pair.secret));
     bool is_listed = net_cluster_file_lists(&invite->cluster, &pair.public_half);
-    snprintf(flaw, NET_KEY_ERROR_SIZE, "%s",
-             is_listed ? "it is a cluster key, which routers must not have"
-                       : "`cluster_keys` of cluster.yaml lacks its public half");
-    return is_listed == (file == ADMIN_INVITE_CLUSTER_KEY);
+    if (is_listed == (file == ADMIN_INVITE_CLUSTER_KEY))
+        return NULL;
+    return is_listed ? "it is a cluster key, which routers must not have"
+                     : "`cluster_keys` of cluster.yaml lacks its public half";
 }
 
-bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
+bool admin_invite_parse(struct base_bytes text, struct admin_error *error,
                         struct admin_invite *invite)
 {
-    char flaw[NET_KEY_ERROR_SIZE];
     memset(invite, 0, sizeof(*invite));
     size_t size, room = BASE_TEXT_ROOM(text.size);
     uint8_t *plain = base_alloc(base_allocator_system(), room);
@@ -190,17 +187,16 @@ bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
     explicit_bzero(plain, room);
     base_free(base_allocator_system(), plain, room);
     if (damage != NULL)
-        return admin_fail_into(error, NET_KEY_ERROR_SIZE, "%s", damage);
+        return ADMIN_FAIL_INTO(error, "%s", damage);
     for (enum admin_invite_file file = 0; file < ADMIN_INVITE_FILES; file++) {
-        if (!check(invite, file, flaw)) {
-            return admin_fail_into(error, NET_KEY_ERROR_SIZE, "%s: %.400s",
-                                   admin_invite_names[file], flaw);
-        }
+        const char *flaw = flaw_of(invite, file);
+        if (flaw != NULL)
+            return ADMIN_FAIL_INTO(error, "%s: %.400s", admin_invite_names[file], flaw);
     }
     return true;
 }
 
-bool admin_invite_read(FILE *in, char error[NET_KEY_ERROR_SIZE], struct admin_invite *invite)
+bool admin_invite_read(FILE *in, struct admin_error *error, struct admin_invite *invite)
 {
     static char text[INVITE_SIZE_MAX];
     size_t size = 0, line = 0;

@@ -19,6 +19,7 @@
 
 #include <stdio.h>
 
+#include "admin/cli/error.h"
 #include "lib/base/builder.h"
 #include "lib/net/cluster_file.h"
 #include "lib/net/small_file.h"
@@ -62,11 +63,11 @@ struct admin_invite {
 void admin_invite_write(const struct admin_invite *invite, struct base_builder *out);
 
 /* False: `error` says what is wrong, and quotes nothing. *invite then has the lines that were read. */
-bool admin_invite_parse(struct base_bytes text, char error[NET_KEY_ERROR_SIZE],
+bool admin_invite_parse(struct base_bytes text, struct admin_error *error,
                         struct admin_invite *invite);
 
 /* Reads and parses an invite. Stops after its last line, so that a paste needs no Ctrl-D. */
-bool admin_invite_read(FILE *in, char error[NET_KEY_ERROR_SIZE], struct admin_invite *invite);
+bool admin_invite_read(FILE *in, struct admin_error *error, struct admin_invite *invite);
 
 /* Reads the value of an option --size. False: it is neither "auto" nor "one". */
 bool admin_invite_size_read(const char *word, bool *ret_is_auto);

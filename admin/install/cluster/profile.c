@@ -328,7 +328,7 @@ static const struct admin_invite *previous_invite(const struct profile *profile)
     FILE *in = fopen(path_of(profile, "invite").text, "re");
     if (in == NULL)
         return NULL;
-    bool is_read = admin_invite_read(in, admin_why, &previous);
+    bool is_read = admin_invite_read(in, NULL /* error */, &previous);
     fclose(in);
     return is_read && memcmp(previous.cluster.cluster, profile->cluster.cluster,
                              NET_CLUSTER_ID_SIZE) == 0
@@ -405,11 +405,12 @@ static int publish(struct profile *profile, bool agreed)
     profile->invite.auto_hosts = profile->is_auto ? host_count(profile) : 0;
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_invite_write(&profile->invite, &text);
-    int code = admin_invite_parse(base_builder_bytes(&text), admin_why, &parsed)
+    struct admin_error error;
+    int code = admin_invite_parse(base_builder_bytes(&text), &error, &parsed)
                    ? admin_review_invite(&profile->invite, previous, profile->dir,
                                          ca_path_of(profile, "ca.crt").text, hosts_of(profile),
                                          agreed, &profile->expiry_s)
-                   : admin_refuse("the files of %s make no invite: %s", profile->dir, admin_why);
+                   : admin_refuse("the files of %s make no invite: %s", profile->dir, error.text);
     base_builder_clear(&text);
     if (code == 0) {
         admin_batch_begin(&batch);
@@ -622,19 +623,19 @@ static int check_own_names(const struct profile *profile, const struct request *
                            const struct tls_context *context, bool had_hosts)
 {
     static struct profile added;
-    char lacking[TLS_TEXT_SIZE];
+    struct admin_text lacking;
     const struct request needed = {
         .hosts = had_hosts ? request->hosts : NULL, .names = request->names, .port = request->port};
     memset(&added, 0, sizeof(added));
     if (add_requested(&added, &needed) != 0)
         return 2;
-    if (request->force || admin_review_lacking(context, NULL, hosts_of(&added), lacking) == 0)
+    if (request->force || admin_review_lacking(context, NULL, hosts_of(&added), &lacking) == 0)
         return 0;
     return admin_refuse(
         "%s/tls.crt is your own certificate, and lacks %s; nothing was changed. Get "
         "one with all names " OWN_HELP "this command again. --force continues "
         "without these names, and " REPLACE_HELP,
-        profile->dir, lacking);
+        profile->dir, lacking.text);
 }
 
 /* The profile cannot make the operator's certificate again. So it stays, and only the lists grow. */
@@ -650,7 +651,8 @@ static int keep_own_certificate(struct profile *profile, const struct request *r
     if (context == NULL)
         return admin_refuse("no router could start: %s; nothing was changed", admin_why);
     struct admin_review_hosts seeds = {hosts_of(profile).items, profile->cluster.seed_count};
-    bool had_hosts = admin_review_lacking(context, NULL /* old */, seeds, admin_why) < seeds.count;
+    bool had_hosts =
+        admin_review_lacking(context, NULL /* old */, seeds, &(struct admin_text){}) < seeds.count;
     int code = check_own_names(profile, request, context, had_hosts);
     tls_context_free(context);
     return code != 0 ? code : add_requested(profile, request);

@@ -33,15 +33,15 @@ bool admin_review_is_usable(const struct tls_context *context, char text[TLS_TEX
 }
 
 size_t admin_review_lacking(const struct tls_context *context, const struct tls_context *old,
-                            struct admin_review_hosts hosts, char ret_list[TLS_TEXT_SIZE])
+                            struct admin_review_hosts hosts, struct admin_text *ret_list)
 {
     size_t count = 0;
-    ret_list[0] = '\0';
+    ret_list->text[0] = '\0';
     for (size_t i = 0; i < hosts.count; i++) {
         const char *host = hosts.items[i];
         if (!tls_inspect_has_name(context, host) &&
             (old == NULL || tls_inspect_has_name(old, host)))
-            admin_append(ret_list, TLS_TEXT_SIZE, "%s%s", count++ == 0 ? "" : ", ", host);
+            admin_text_add(ret_list, "%s%s", count++ == 0 ? "" : ", ", host);
     }
     return count;
 }
@@ -50,17 +50,18 @@ void admin_review_lockouts(const struct tls_context *old, const struct tls_conte
                            struct admin_review_hosts hosts, bool is_ca_agreed,
                            struct admin_text *harm)
 {
-    char before[TLS_TEXT_SIZE], after[TLS_TEXT_SIZE], lost[TLS_TEXT_SIZE];
+    char before[TLS_TEXT_SIZE], after[TLS_TEXT_SIZE];
+    struct admin_text lost;
     if (!is_ca_agreed && !tls_inspect_same_issuer(old, fresh))
         admin_text_add(harm,
                        "The new certificate is from another CA (%s). Clients that trust only the "
                        "former CA (%s) will be unable to connect.\n",
                        tls_inspect_issuer(fresh, after), tls_inspect_issuer(old, before));
-    if (admin_review_lacking(fresh, old, hosts, lost) > 0)
+    if (admin_review_lacking(fresh, old, hosts, &lost) > 0)
         admin_text_add(harm,
                        "The new certificate lacks names of the former one. Clients that dial %s "
                        "will be unable to connect.\n",
-                       lost);
+                       lost.text);
 }
 
 bool admin_review_agree(enum admin_trait kind, const char *question, const char *harm)
@@ -126,11 +127,12 @@ static int review(const struct tls_context *context, const struct tls_context *o
                   const struct admin_invite *invite, const struct admin_invite *previous,
                   const char *dir, struct admin_text *harm, struct admin_review_hosts hosts)
 {
+    struct admin_text lacking;
     if (!admin_review_is_usable(context, admin_why))
         return admin_refuse("clients would refuse %s/tls.crt: %s" UNCHANGED, dir, admin_why);
-    if (admin_review_lacking(context, NULL /* old */, hosts, admin_why) > 0)
+    if (admin_review_lacking(context, NULL /* old */, hosts, &lacking) > 0)
         printf("note: the certificate lacks %s; clients must reach routers by other names\n",
-               admin_why);
+               lacking.text);
     if (previous == NULL)
         return 0;
     if (old != NULL)

@@ -29,7 +29,7 @@ bool admin_review_is_usable(const struct tls_context *context, char text[TLS_TEX
 /* Lists the hosts that the certificate lacks, with commas between, and returns their number. If `old` is not
  * NULL, only those count that it has. */
 size_t admin_review_lacking(const struct tls_context *context, const struct tls_context *old,
-                            struct admin_review_hosts hosts, char ret_list[TLS_TEXT_SIZE]);
+                            struct admin_review_hosts hosts, struct admin_text *ret_list);
 /* Appends a sentence for each kind of client that accepts `old` and will refuse `fresh`.
  * `is_ca_agreed`: the operator has said yes to another CA before. */
 void admin_review_lockouts(const struct tls_context *old, const struct tls_context *fresh,

@@ -81,7 +81,7 @@ int admin_source_profile_copy(const struct admin_source_profile *source, const c
 static void site_add(const char *dir, const uint8_t id[NET_CLUSTER_ID_SIZE])
 {
     struct net_file_owner owner;
-    if (!admin_sites_add(dir, id, admin_cluster_files_owner(dir, &owner), admin_why))
+    if (!admin_sites_add(dir, id, admin_cluster_files_owner(dir, &owner)))
         fprintf(stderr, "warning: %s, so `cluster rotate` will not remind you of the other site\n",
                 admin_why);
 }

@@ -21,7 +21,7 @@
 #include "admin/install/init/renew.h"
 #include "admin/install/init/saved.h"
 
-enum { SHARDS_DEFAULT = 3, VNODES_DEFAULT = 4096, TIMEOUT_MS_DEFAULT = 30000, REASON_SIZE = 32768 };
+enum { SHARDS_DEFAULT = 3, VNODES_DEFAULT = 4096, TIMEOUT_MS_DEFAULT = 30000 };
 
 struct command { /* The options. 0 or NULL: not given. */
     const char *cluster, *nodes;
@@ -32,7 +32,7 @@ struct command { /* The options. 0 or NULL: not given. */
     const char *profile;
 };
 
-static char reason[REASON_SIZE];
+static struct base_builder reason;
 
 /* ---- Warnings ---- */
 
@@ -165,18 +165,18 @@ static int make(const struct command *command, struct admin_map_spec *spec, bool
     struct admin_sending sending = {.deadline_ms = deadline_of(command),
                                     .store_ms = store_ms_of(command),
                                     .profile = command->profile};
-    int code = admin_init_send(spec, &sending, reason, sizeof(reason));
+    int code = admin_init_send(spec, &sending, &reason);
     const struct admin_renew_options renewal = {.deadline_ms = deadline_of(command)};
     /* An old node would refuse the new map after it has given up the present one. A map that was saved
      * just now is the right one, even if some node has not taken it. */
     if (code != 0 && code != ADMIN_INIT_OLD_NODE &&
         (command->profile == NULL || !admin_saved_exists(command->profile)) &&
-        admin_renew(spec, &renewal, reason, sizeof(reason)) == ADMIN_RENEW_DONE) {
+        admin_renew(spec, &renewal, &reason) == ADMIN_RENEW_DONE) {
         sending.deadline_ms = deadline_of(command);
-        code = admin_init_send(spec, &sending, reason, sizeof(reason));
+        code = admin_init_send(spec, &sending, &reason);
     }
     if (code != 0)
-        return admin_fail("init: %s", reason);
+        return admin_fail("init: %s", admin_long_text(&reason));
     report(spec);
     return 0;
 }
@@ -194,9 +194,9 @@ static int resume(const struct command *command, const struct admin_saved *saved
                                           .store_ms = store_ms_of(command),
                                           .profile = command->profile,
                                           .saved = saved->first};
-    if (admin_init_send(&saved->spec, &sending, reason, sizeof(reason)) != 0)
-        return admin_fail("init: %s.\n" ADMIN_SAVED_HELP, reason, ADMIN_COMMAND("replace"),
-                          command->profile);
+    if (admin_init_send(&saved->spec, &sending, &reason) != 0)
+        return admin_fail("init: %s.\n" ADMIN_SAVED_HELP, admin_long_text(&reason),
+                          ADMIN_COMMAND("replace"), command->profile);
     report(&saved->spec);
     return 0;
 }
@@ -297,6 +297,7 @@ static const struct admin_usage usage = {
 int admin_init_main(int argc, char **argv)
 {
     struct command command = {0};
+    reason = base_builder_empty(base_allocator_system());
     const struct admin_option options[] = {
         ADMIN_TEXT_OPTION(
             "--nodes", "NODES",

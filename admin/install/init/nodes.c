@@ -11,7 +11,7 @@
 #include "admin/client/status.h"
 #include "admin/install/init/survey.h"
 
-enum { FLAWS_SIZE = 32768, SEEDS_WAIT_MS = 3000 };
+enum { SEEDS_WAIT_MS = 3000 };
 
 /* ---- With numbers and storage ids ---- */
 
@@ -67,26 +67,29 @@ static int addresses_read(const char *text, struct admin_discovery *discovery)
 /* Reports all nodes that are silent or of another cluster. */
 static int answers_check(const struct admin_discovery *discovery, struct wire_id *cluster)
 {
-    static char text[FLAWS_SIZE];
-    text[0] = '\0';
+    struct base_builder flaws = base_builder_empty(base_allocator_system());
     for (size_t i = 0; i < discovery->count; i++) {
         const struct admin_found *found = &discovery->found[i];
         if (found->report == NULL)
-            ADMIN_APPEND(text, "\n  the node at %s%s %s%s", found->reached,
-                         found->is_named ? "" : " (from the setting host_ports)", found->failure,
-                         found->failure_kind == ADMIN_FAILURE_NAME ? ": " ADMIN_NAME_HELP
-                         : found->is_named                         ? ""
-                                           : "; check that its port is open in the firewall");
+            base_builder_format(
+                &flaws, "\n  the node at %s%s %s%s", found->reached,
+                found->is_named ? "" : " (from the setting host_ports)", found->failure,
+                found->failure_kind == ADMIN_FAILURE_NAME ? ": " ADMIN_NAME_HELP
+                : found->is_named                         ? ""
+                                  : "; check that its port is open in the firewall");
         else if (!admin_status_belongs(cluster, &found->cluster))
-            ADMIN_APPEND(text, "\n  the node at %s was formatted for cluster %s, and not for %s",
-                         found->reached, admin_id_text(found->cluster.bytes, WIRE_ID_SIZE).text,
-                         admin_id_text(cluster->bytes, WIRE_ID_SIZE).text);
+            base_builder_format(
+                &flaws, "\n  the node at %s was formatted for cluster %s, and not for %s",
+                found->reached, admin_id_text(found->cluster.bytes, WIRE_ID_SIZE).text,
+                admin_id_text(cluster->bytes, WIRE_ID_SIZE).text);
     }
-    if (text[0] == '\0')
+    if (flaws.size == 0)
         return 0;
-    return admin_fail("init: no node has changed. All nodes must run, with one cluster id; if one "
-                      "has exited, the last lines of its log say why:%s",
-                      text);
+    admin_fail("init: no node has changed. All nodes must run, with one cluster id; if one "
+               "has exited, the last lines of its log say why:%s",
+               admin_long_text(&flaws));
+    base_builder_fini(&flaws);
+    return 1;
 }
 
 /* If some of the nodes are a cluster already, new nodes avoid the numbers of its map. */

@@ -17,7 +17,7 @@
 #include "admin/client/status.h"
 #include "admin/install/init/survey.h"
 
-enum { PAUSE_MS = 100, QUIET_MS = 5000, REASON_SIZE = 4096, ROUTER_PORT = 7379 };
+enum { PAUSE_MS = 100, QUIET_MS = 5000, ROUTER_PORT = 7379 };
 
 #define FILES_HELP "; `init --profile` needs the directory that `cluster new` made"
 
@@ -118,10 +118,13 @@ static const struct cluster_map_node *possible_holder(const struct admin_map_spe
 int admin_profile_give_up(const char *dir, const struct admin_saved *saved,
                           struct admin_map_spec *spec, const struct admin_renew_options *options)
 {
-    char reason[REASON_SIZE] = "";
-    enum admin_renew_outcome outcome = admin_renew(spec, options, reason, sizeof(reason));
+    struct base_builder reason = base_builder_empty(base_allocator_system());
+    enum admin_renew_outcome outcome = admin_renew(spec, options, &reason);
     if (outcome == ADMIN_RENEW_REFUSED)
-        return admin_fail("init: that cluster stays:%s", reason);
+        admin_fail("init: that cluster stays:%s", admin_long_text(&reason));
+    base_builder_fini(&reason);
+    if (outcome == ADMIN_RENEW_REFUSED)
+        return 1;
     const struct cluster_map_node *holder = possible_holder(&saved->spec);
     if (holder != NULL)
         return admin_fail("init: node %u of that cluster, at %s, has the map, does not answer, or "
@@ -160,7 +163,7 @@ static int admit(const struct admin_profile *profile, const struct cluster_map *
     if (outcome.status != TORC_OK && outcome.status != TORC_STALE)
         return admin_fail("init: the keys and the password cannot be stored: %s. Run the same "
                           "command again",
-                          outcome.text);
+                          outcome.why.text);
     if (code == 0) {
         (void)admin_access_await(map, 1, &survey); /* A late node refuses routers meanwhile. */
         admin_access_survey_fini(&survey);

@@ -24,8 +24,7 @@ struct renewal {
     struct cluster_map *map;                                /* The old map, to be given up. */
     struct cluster_map_node members[CLUSTER_MAP_NODES_MAX]; /* The nodes in `map`. */
     uint32_t member_count;
-    char *reason;
-    size_t reason_size;
+    struct base_builder *reason;
 };
 
 /* ---- One question ---- */
@@ -44,32 +43,25 @@ static bool is_meant(const struct admin_renewal_answer *answer, const struct clu
            memcmp(&answer->storage, &node->storage, sizeof(node->storage)) == 0;
 }
 
-/* Adds a line to the reason. */
-static void __attribute__((format(printf, 2, 3)))
-explain(const struct renewal *renewal, const char *format, ...)
-{
-    size_t used = strlen(renewal->reason);
-    ADMIN_FORMAT_SIZED(renewal->reason + used, renewal->reason_size - used, format);
-}
-
 static void explain_answer(const struct renewal *renewal, const struct cluster_map_node *node,
                            const struct admin_renewal_answer *answer)
 {
-    explain(renewal, "\n  node %u at %s: ", node->id, node->address);
+    base_builder_format(renewal->reason, "\n  node %u at %s: ", node->id, node->address);
     if (answer->status == TORC_INVALID)
-        explain(renewal, "it cannot say whether it has data, and may be damaged");
+        base_builder_text(renewal->reason, "it cannot say whether it has data, and may be damaged");
     else if (answer->status != TORC_OK)
-        explain(renewal, "%s",
-                answer->status == TORC_TIMEOUT ? "does not answer"
+        base_builder_text(renewal->reason, answer->status == TORC_TIMEOUT
+                                               ? "does not answer"
                                                : torc_status_text(answer->status));
     else if (!is_meant(answer, node))
-        explain(renewal, "another node or data directory answers than the cluster had here");
+        base_builder_text(renewal->reason,
+                          "another node or data directory answers than the cluster had here");
     else if (answer->birth != renewal->birth && answer->state != ADMIN_RENEWAL_MAPLESS)
-        explain(renewal, "it is part of yet another cluster");
+        base_builder_text(renewal->reason, "it is part of yet another cluster");
     else if (answer->group != 0)
-        explain(renewal, "shard %u: %s", answer->group, answer->text);
+        base_builder_format(renewal->reason, "shard %u: %s", answer->group, answer->why.text);
     else
-        explain(renewal, "%s", answer->text);
+        base_builder_text(renewal->reason, answer->why.text);
 }
 
 /* ---- Finding the old cluster ---- */
@@ -218,8 +210,9 @@ static bool is_agreed(const struct renewal *renewal)
     admin_harm(ADMIN_DELETES_DATA, "That cluster ends, with its settings and users.");
     if (admin_agree("Give it up and make the one given?"))
         return true;
-    explain(renewal, "\n  No client ever wrote to that cluster: the same command with --yes "
-                     "gives it up and makes the one given");
+    base_builder_format(renewal->reason,
+                        "\n  No client ever wrote to that cluster: the same command with --yes "
+                        "gives it up and makes the one given");
     return false;
 }
 
@@ -235,15 +228,14 @@ static enum admin_renew_outcome renew(struct renewal *renewal)
 }
 
 enum admin_renew_outcome admin_renew(struct admin_map_spec *spec,
-                                     const struct admin_renew_options *options, char *ret_reason,
-                                     size_t reason_size)
+                                     const struct admin_renew_options *options,
+                                     struct base_builder *reason)
 {
     static struct renewal renewal;
     renewal = (struct renewal){.spec = spec,
                                .options = options,
                                .caller = admin_caller_new(&spec->cluster),
-                               .reason = ret_reason,
-                               .reason_size = reason_size};
+                               .reason = reason};
     base_entropy_fill(&renewal.token, sizeof(renewal.token));
     enum admin_renew_outcome outcome = renew(&renewal);
     if (outcome == ADMIN_RENEW_DONE && renewal.made_ms > 1)

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "admin/install/init/map.h"
+#include "lib/base/builder.h"
 
 enum admin_renew_outcome {
     /* No other cluster of these nodes was found. Nothing was printed or changed. */
@@ -32,7 +33,7 @@ struct admin_renew_options {
  * map stops, with an error that says to start it again.
  */
 enum admin_renew_outcome admin_renew(struct admin_map_spec *spec,
-                                     const struct admin_renew_options *options, char *ret_reason,
-                                     size_t reason_size);
+                                     const struct admin_renew_options *options,
+                                     struct base_builder *reason);
 
 #endif /* TORC_ADMIN_INSTALL_INIT_RENEW_H */

@@ -23,11 +23,10 @@ bool admin_saved_exists(const char *profile)
     return status != TORC_NOT_FOUND;
 }
 
-bool admin_saved_write(const char *profile, struct base_bytes first, char *ret_reason,
-                       size_t reason_size)
+bool admin_saved_write(const char *profile, struct base_bytes first, struct admin_error *error)
 {
     return store_note_write(profile, &note, first) ||
-           admin_fail_into(ret_reason, reason_size,
+           ADMIN_FAIL_INTO(error,
                            "%s/" ADMIN_SAVED_FILE
                            " cannot be written: %s. No node has changed; the profile "
                            "must be a directory that `init` can write to",

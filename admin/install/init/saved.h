@@ -7,6 +7,7 @@
 #ifndef TORC_ADMIN_INSTALL_INIT_SAVED_H
 #define TORC_ADMIN_INSTALL_INIT_SAVED_H
 
+#include "admin/cli/error.h"
 #include "admin/cli/text.h"
 #include "admin/install/init/map.h"
 
@@ -26,8 +27,7 @@ struct admin_saved {
 
 bool admin_saved_exists(const char *profile);
 /* The file is durable if it returns true. */
-bool admin_saved_write(const char *profile, struct base_bytes first, char *ret_reason,
-                       size_t reason_size);
+bool admin_saved_write(const char *profile, struct base_bytes first, struct admin_error *error);
 /* These two return 0, or the exit status after they have printed what is wrong. */
 int admin_saved_read(const char *profile, const struct wire_id *cluster,
                      struct admin_saved *ret_saved);

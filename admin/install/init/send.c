@@ -45,7 +45,7 @@ static bool wait_to_retry(const struct admin_sending *sending)
  * differs from the one given, and what the operator can do. */
 static void explain_existing(struct admin_caller *caller, const struct admin_map_spec *spec,
                              const struct admin_survey_answer *answers, uint32_t at,
-                             struct base_bytes first, char *reason, size_t reason_size)
+                             struct base_bytes first, struct base_builder *reason)
 {
     struct admin_text differences = {""};
     struct cluster_map *existing = admin_target_map_of(caller, spec->nodes[at].address);
@@ -55,8 +55,8 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
         admin_map_free(given);
         admin_map_free(existing);
     }
-    admin_append(
-        reason, reason_size,
+    base_builder_format(
+        reason,
         ". No node has changed.\n  It is part of a cluster (%s)%s%s.\n  " ADMIN_BIRTH_HELP ".",
         admin_birth_text(answers[at].made_ms, answers[at].birth).text,
         differences.text[0] == '\0' ? "" : " that is not the one given: ", differences.text);
@@ -64,17 +64,18 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
     for (uint32_t i = 0; i < spec->node_count; i++) {
         lost += !answers[i].initialised;
         if (!answers[i].initialised)
-            admin_append(reason, reason_size,
-                         "\n"
-                         "  node %u at %s has no map: if it belonged to that cluster, its data was "
-                         "lost. %s.",
-                         spec->nodes[i].id, spec->nodes[i].address, ADMIN_LOST_HELP);
+            base_builder_format(
+                reason,
+                "\n"
+                "  node %u at %s has no map: if it belonged to that cluster, its data was "
+                "lost. %s.",
+                spec->nodes[i].id, spec->nodes[i].address, ADMIN_LOST_HELP);
     }
     if (lost == 0)
-        admin_append(reason, reason_size,
-                     "\n  A cluster with data keeps what it was made with. If nothing in it is "
-                     "needed, make it anew: stop its nodes, remove their data directories, "
-                     "`format` them again, and run `init` again");
+        base_builder_format(
+            reason, "\n  A cluster with data keeps what it was made with. If nothing in it is "
+                    "needed, make it anew: stop its nodes, remove their data directories, "
+                    "`format` them again, and run `init` again");
 }
 
 /* Sends the map to each node that has one, or to each node that has none. Returns false and writes
@@ -82,7 +83,7 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
 static bool nodes_send(struct admin_caller *caller, const struct admin_map_spec *spec,
                        const struct admin_survey_answer *answers, bool initialised,
                        struct base_bytes first, const struct admin_sending *sending,
-                       char *ret_reason, size_t reason_size)
+                       struct base_builder *reason)
 {
     for (uint32_t i = 0; i < spec->node_count; i++) {
         bool final = false;
@@ -92,10 +93,11 @@ static bool nodes_send(struct admin_caller *caller, const struct admin_map_spec 
         struct admin_wait wait = wait_of(&storing);
         for (const char *flaw; (flaw = admin_first_map_send(caller, spec->nodes[i].address, first,
                                                             &final)) != NULL;) {
-            admin_store(ret_reason, reason_size, "node %u at %s: %s", spec->nodes[i].id,
-                        spec->nodes[i].address, flaw);
+            reason->size = 0;
+            base_builder_format(reason, "node %u at %s: %s", spec->nodes[i].id,
+                                spec->nodes[i].address, flaw);
             if (final && initialised)
-                explain_existing(caller, spec, answers, i, first, ret_reason, reason_size);
+                explain_existing(caller, spec, answers, i, first, reason);
             if (final || !admin_wait_next(&wait))
                 return false;
             admin_wait_say(&wait, "waiting for node %u at %s to store the initial configuration",
@@ -108,7 +110,7 @@ static bool nodes_send(struct admin_caller *caller, const struct admin_map_spec 
 /* Gives the nodes the numbers of the spec, if they run with others or with none. */
 static bool numbers_send(const struct admin_map_spec *spec,
                          const struct admin_survey_answer *answers,
-                         const struct admin_sending *sending, char *ret_reason, size_t reason_size)
+                         const struct admin_sending *sending, struct admin_error *error)
 {
     const struct cluster_map_node *nodes[CLUSTER_MAP_NODES_MAX];
     size_t count = 0;
@@ -119,7 +121,7 @@ static bool numbers_send(const struct admin_map_spec *spec,
     const uint64_t least_ms =
         sending->store_ms > RESTART_MS_MIN ? sending->store_ms : RESTART_MS_MIN;
     return admin_numbers_give(&spec->cluster, nodes, count, extended(sending, least_ms).deadline_ms,
-                              ret_reason, reason_size);
+                              error);
 }
 
 enum outcome { ACCEPTED, OTHER_MAP, FAILED };
@@ -128,20 +130,23 @@ enum outcome { ACCEPTED, OTHER_MAP, FAILED };
  * asked first: no other node may store a number or a map if they refuse. */
 static enum outcome map_send(const struct admin_map_spec *spec,
                              const struct admin_survey_answer *answers, struct base_bytes first,
-                             const struct admin_sending *sending, char *ret_reason,
-                             size_t reason_size)
+                             const struct admin_sending *sending, struct base_builder *reason)
 {
     struct admin_caller *caller = admin_caller_new(&spec->cluster);
     bool must_save = sending->profile != NULL && sending->saved.size == 0;
+    struct admin_error error;
     enum outcome outcome = FAILED;
-    if (!nodes_send(caller, spec, answers, true /* initialised */, first, sending, ret_reason,
-                    reason_size))
+    if (!nodes_send(caller, spec, answers, true /* initialised */, first, sending, reason))
         outcome = OTHER_MAP;
-    else if ((!must_save || admin_saved_write(sending->profile, first, ret_reason, reason_size)) &&
-             numbers_send(spec, answers, sending, ret_reason, reason_size) &&
-             nodes_send(caller, spec, answers, false /* initialised */, first, sending, ret_reason,
-                        reason_size))
-        outcome = ACCEPTED;
+    else if ((!must_save || admin_saved_write(sending->profile, first, &error)) &&
+             numbers_send(spec, answers, sending, &error))
+        outcome = nodes_send(caller, spec, answers, false /* initialised */, first, sending, reason)
+                      ? ACCEPTED
+                      : FAILED;
+    else {
+        reason->size = 0;
+        base_builder_text(reason, error.text);
+    }
     admin_caller_free(caller);
     return outcome;
 }
@@ -153,8 +158,7 @@ static enum outcome map_send(const struct admin_map_spec *spec,
  */
 static enum outcome new_map_send(const struct admin_map_spec *spec,
                                  const struct admin_survey_answer *answers,
-                                 const struct admin_sending *sending, char *ret_reason,
-                                 size_t reason_size)
+                                 const struct admin_sending *sending, struct base_builder *reason)
 {
     static struct admin_map_spec levelled;
     struct base_builder first = base_builder_empty(base_allocator_system());
@@ -173,21 +177,21 @@ static enum outcome new_map_send(const struct admin_map_spec *spec,
          levelled.feature_level--) {
         admin_first_map_encode(map, made_ms, &first);
         admin_map_free(map);
-        outcome =
-            map_send(spec, answers, base_builder_bytes(&first), sending, ret_reason, reason_size);
+        outcome = map_send(spec, answers, base_builder_bytes(&first), sending, reason);
     }
     base_builder_fini(&first);
     return outcome;
 }
 
 int admin_init_send(const struct admin_map_spec *spec, const struct admin_sending *sending,
-                    char *ret_reason, size_t reason_size)
+                    struct base_builder *reason)
 {
     static struct admin_survey_answer answers[CLUSTER_MAP_NODES_MAX];
     struct cluster_map *map;
     const char *flaw = admin_map_make(spec, &map);
+    reason->size = 0;
     if (flaw != NULL) {
-        admin_store(ret_reason, reason_size, "%s", flaw);
+        base_builder_text(reason, flaw);
         return 1;
     }
     admin_map_free(map);
@@ -195,16 +199,15 @@ int admin_init_send(const struct admin_map_spec *spec, const struct admin_sendin
     enum admin_survey_verdict verdict;
     do {
         admin_survey_ask(spec, answers);
-        verdict = admin_survey_judge(spec, answers, ret_reason, reason_size);
+        verdict = admin_survey_judge(spec, answers, reason);
     } while ((verdict == ADMIN_SURVEY_SILENT && wait_to_retry(sending)) ||
              (verdict == ADMIN_SURVEY_YOUNG && wait_to_retry(&young)));
-    if (admin_survey_has_old_node(spec, answers, ret_reason, reason_size))
+    if (admin_survey_has_old_node(spec, answers, reason))
         return ADMIN_INIT_OLD_NODE;
     if (verdict != ADMIN_SURVEY_FITS)
         return 1;
-    enum outcome outcome =
-        sending->saved.size > 0
-            ? map_send(spec, answers, sending->saved, sending, ret_reason, reason_size)
-            : new_map_send(spec, answers, sending, ret_reason, reason_size);
+    enum outcome outcome = sending->saved.size > 0
+                               ? map_send(spec, answers, sending->saved, sending, reason)
+                               : new_map_send(spec, answers, sending, reason);
     return outcome == ACCEPTED ? 0 : 1;
 }

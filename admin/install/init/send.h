@@ -5,6 +5,7 @@
 #define TORC_ADMIN_INSTALL_INIT_SEND_H
 
 #include "admin/install/init/map.h"
+#include "lib/base/builder.h"
 
 enum { ADMIN_INIT_OLD_NODE = 2 };
 
@@ -21,12 +22,12 @@ struct admin_sending {
 /*
  * Asks all nodes of `spec` whether they are as given. Only if they are, sends each of them the map,
  * until all have accepted it or `deadline_ms` (admin_now_ms) has passed. A node that already has
- * the same map accepts it. Returns 0, or 1 with everything that is wrong in ret_reason, cut to its
- * size. Calls `stop` after each failed try, and gives up if it returns true. `stop` may be NULL.
+ * the same map accepts it. Returns 0, or 1 with everything that is wrong in `reason`, whose text it
+ * replaces. Calls `stop` after each failed try, and gives up if it returns true. `stop` may be NULL.
  * Returns ADMIN_INIT_OLD_NODE, with a reason, if a node or its data is below TORC_LEVEL_SERVED.
  * Hosts and zones in the map are those that the nodes report.
  */
 int admin_init_send(const struct admin_map_spec *spec, const struct admin_sending *sending,
-                    char *ret_reason, size_t reason_size);
+                    struct base_builder *reason);
 
 #endif /* TORC_ADMIN_INSTALL_INIT_SEND_H */

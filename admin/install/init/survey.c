@@ -10,7 +10,6 @@
 
 enum {
     SURVEY_TIMEOUT_MS = 2000,
-    LINE_SIZE_MAX = 512,
     UPTIME_MS_MIN = 3000, /* Nodes reconnect to each other within a second. */
 };
 
@@ -87,21 +86,22 @@ uint32_t admin_survey_level(const struct admin_map_spec *spec,
 }
 
 bool admin_survey_has_old_node(const struct admin_map_spec *spec,
-                               const struct admin_survey_answer *answers, char *ret_text,
-                               size_t text_size)
+                               const struct admin_survey_answer *answers,
+                               struct base_builder *reason)
 {
     for (uint32_t i = 0; i < spec->node_count; i++) {
         const struct admin_survey_answer *answer = &answers[i];
         const uint32_t level = answer->initialised ? answer->level : answer->level_max;
         if (answer->status != TORC_OK || level >= TORC_LEVEL_SERVED)
             continue;
-        admin_store(ret_text, text_size,
-                    "node %u at %s is below feature level %d. %s. No node has changed",
-                    spec->nodes[i].id, spec->nodes[i].address, TORC_LEVEL_SERVED,
-                    answer->initialised ? admin_text("It is part of a cluster, which %s raises",
-                                                     ADMIN_COMMAND("upgrade"))
-                                              .text
-                                        : "Start a newer torc-shard there");
+        reason->size = 0;
+        base_builder_format(
+            reason, "node %u at %s is below feature level %d. %s. No node has changed",
+            spec->nodes[i].id, spec->nodes[i].address, TORC_LEVEL_SERVED,
+            answer->initialised
+                ? admin_text("It is part of a cluster, which %s raises", ADMIN_COMMAND("upgrade"))
+                      .text
+                : "Start a newer torc-shard there");
         return true;
     }
     return false;
@@ -137,62 +137,60 @@ static bool will_be_asked(const struct admin_map_spec *spec,
     return false;
 }
 
-/* Writes what is wrong with one node into `buffer`. Returns false if nothing is. */
-static bool node_flaw(const struct admin_map_spec *spec, uint32_t at,
-                      const struct admin_survey_answer *answers, char *buffer, size_t buffer_size)
+/* Returns what is wrong with one node, or the empty text. */
+static struct admin_text node_flaw(const struct admin_map_spec *spec, uint32_t at,
+                                   const struct admin_survey_answer *answers)
 {
     const struct cluster_map_node *node = &spec->nodes[at];
     const struct admin_survey_answer *answer = &answers[at];
     bool takes_number = !answer->initialised && (answer->node == 0 || spec->chooses_numbers);
     if (answer->status != TORC_OK)
-        admin_store(buffer, buffer_size, "%s",
-                    answer->failure != NULL          ? answer->failure
-                    : answer->status == TORC_TIMEOUT ? "does not answer"
-                                                     : torc_status_text(answer->status));
-    else if (!id_equal(&answer->cluster, &spec->cluster))
-        admin_store(buffer, buffer_size, "was formatted for cluster %s; given was cluster %s",
-                    admin_id_text(answer->cluster.bytes, WIRE_ID_SIZE).text,
-                    admin_id_text(spec->cluster.bytes, WIRE_ID_SIZE).text);
-    else if (answer->node != node->id && !takes_number)
-        admin_store(buffer, buffer_size, "node %u answers at this address", answer->node);
-    else if (!id_equal(&answer->storage, &node->storage))
-        admin_store(buffer, buffer_size, "its storage id is %s; given was %s",
-                    admin_id_text(answer->storage.bytes, WIRE_ID_SIZE).text,
-                    admin_id_text(node->storage.bytes, WIRE_ID_SIZE).text);
-    else if (answer->heard_node != 0 && !will_be_asked(spec, answers, answer->heard_node))
-        admin_store(buffer, buffer_size,
-                    "it has no map, but node %u of this cluster speaks to it: the cluster exists, "
-                    "and this node's data was lost. %s",
-                    answer->heard_node, ADMIN_LOST_HELP);
-    else
-        return false;
-    return true;
+        return admin_text("%s", answer->failure != NULL ? answer->failure
+                                : answer->status == TORC_TIMEOUT
+                                    ? "does not answer"
+                                    : torc_status_text(answer->status));
+    if (!id_equal(&answer->cluster, &spec->cluster))
+        return admin_text("was formatted for cluster %s; given was cluster %s",
+                          admin_id_text(answer->cluster.bytes, WIRE_ID_SIZE).text,
+                          admin_id_text(spec->cluster.bytes, WIRE_ID_SIZE).text);
+    if (answer->node != node->id && !takes_number)
+        return admin_text("node %u answers at this address", answer->node);
+    if (!id_equal(&answer->storage, &node->storage))
+        return admin_text("its storage id is %s; given was %s",
+                          admin_id_text(answer->storage.bytes, WIRE_ID_SIZE).text,
+                          admin_id_text(node->storage.bytes, WIRE_ID_SIZE).text);
+    if (answer->heard_node != 0 && !will_be_asked(spec, answers, answer->heard_node))
+        return admin_text(
+            "it has no map, but node %u of this cluster speaks to it: the cluster exists, "
+            "and this node's data was lost. %s",
+            answer->heard_node, ADMIN_LOST_HELP);
+    return admin_text("");
 }
 
 enum admin_survey_verdict admin_survey_judge(const struct admin_map_spec *spec,
                                              const struct admin_survey_answer *answers,
-                                             char *ret_text, size_t text_size)
+                                             struct base_builder *reason)
 {
-    char line[LINE_SIZE_MAX];
     uint32_t flaw_count = 0, silent_count = 0, young_count = 0;
-    ret_text[0] = '\0';
+    reason->size = 0;
     for (uint32_t i = 0; i < spec->node_count; i++) {
         silent_count += answers[i].status == TORC_TIMEOUT;
         young_count += !spec->just_formatted && !answers[i].initialised &&
                        answers[i].uptime_ms < UPTIME_MS_MIN;
-        flaw_count += node_flaw(spec, i, answers, line, sizeof(line));
+        flaw_count += node_flaw(spec, i, answers).text[0] != '\0';
     }
     if (flaw_count == 0 && young_count > 0)
-        admin_append(ret_text, text_size, "%u nodes have only just started", young_count);
+        base_builder_format(reason, "%u nodes have only just started", young_count);
     if (flaw_count == 0)
         return young_count > 0 ? ADMIN_SURVEY_YOUNG : ADMIN_SURVEY_FITS;
     if (flaw_count > 1)
-        admin_append(ret_text, text_size,
-                     "%u nodes are not as given, and no node was sent the map:", flaw_count);
+        base_builder_format(reason,
+                            "%u nodes are not as given, and no node was sent the map:", flaw_count);
     for (uint32_t i = 0; i < spec->node_count; i++) {
-        if (node_flaw(spec, i, answers, line, sizeof(line)))
-            admin_append(ret_text, text_size, "%snode %u at %s: %s", flaw_count > 1 ? "\n  " : "",
-                         spec->nodes[i].id, spec->nodes[i].address, line);
+        const struct admin_text flaw = node_flaw(spec, i, answers);
+        if (flaw.text[0] != '\0')
+            base_builder_format(reason, "%snode %u at %s: %s", flaw_count > 1 ? "\n  " : "",
+                                spec->nodes[i].id, spec->nodes[i].address, flaw.text);
     }
     return flaw_count == silent_count ? ADMIN_SURVEY_SILENT : ADMIN_SURVEY_FLAWED;
 }

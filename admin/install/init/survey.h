@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "admin/install/init/map.h"
+#include "lib/base/builder.h"
 #include "lib/base/status.h"
 
 struct admin_survey_answer { /* The answer of one node of the spec. */
@@ -43,21 +44,21 @@ enum admin_survey_verdict {
 
 /* Asks every node of the spec once. */
 void admin_survey_ask(const struct admin_map_spec *spec, struct admin_survey_answer *ret_answers);
-/* Compares the answers with the spec. Unless all nodes are as given, *ret_text names every node
- * that is not, with what was given and what was found. The text is cut if it is too long. */
+/* Compares the answers with the spec. Unless all nodes are as given, `reason` names every node
+ * that is not, with what was given and what was found. */
 enum admin_survey_verdict admin_survey_judge(const struct admin_map_spec *spec,
                                              const struct admin_survey_answer *answers,
-                                             char *ret_text, size_t text_size);
+                                             struct base_builder *reason);
 
 /* Returns the highest feature level that all nodes and this program support. */
 uint32_t admin_survey_level(const struct admin_map_spec *spec,
                             const struct admin_survey_answer *answers);
 
-/* Returns true, and says so in *ret_text, if a node that has answered cannot serve, because its program or
+/* Returns true, and says so in `reason`, if a node that has answered cannot serve, because its program or
  * its cluster is below TORC_LEVEL_SERVED. */
 bool admin_survey_has_old_node(const struct admin_map_spec *spec,
-                               const struct admin_survey_answer *answers, char *ret_text,
-                               size_t text_size);
+                               const struct admin_survey_answer *answers,
+                               struct base_builder *reason);
 
 /* Returns when the cluster was made, as a node with its map says, or `now_ms` if no node has a
  * map. */

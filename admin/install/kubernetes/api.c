@@ -40,11 +40,10 @@ static struct {
 struct admin_kube_object admin_kube_object(enum admin_kube_kind kind, const char *format, ...)
 {
     struct admin_kube_object object = {.kind = kind};
-    va_list arguments;
-    va_start(arguments, format);
-    int size = vsnprintf(object.name, sizeof(object.name), format, arguments);
-    va_end(arguments);
-    TORC_ASSERT(size > 0 && size < ADMIN_KUBE_NAME_SIZE);
+    struct admin_text name;
+    ADMIN_FORMAT(name.text, format);
+    TORC_ASSERT(name.text[0] != '\0' && strlen(name.text) < ADMIN_KUBE_NAME_SIZE);
+    ADMIN_STORE(object.name, "%s", name.text);
     return object;
 }
 

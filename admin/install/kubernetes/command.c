@@ -70,14 +70,14 @@ static int run(struct admin_kube_round *round, const char *work_dir)
     admin_keys_ignore_environment();
     setenv("TORC_PROFILE", round->profile, 1 /* overwrite */);
     round->said =
-        mmap(NULL, ADMIN_KUBE_SAID_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(NULL, sizeof(*round->said), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     TORC_ASSERT(round->said != MAP_FAILED);
     for (;;) {
         const int status = run_round(round);
         if (status == ADMIN_KUBE_ROUND_DONE && mark_ready(ready.text) != 0)
             return 1;
         if (status != ADMIN_KUBE_ROUND_DONE && status != ADMIN_KUBE_ROUND_WAITS && status != 0)
-            round->said[0] = '\0'; /* The log then also shows that the trouble is over. */
+            round->said->text[0] = '\0'; /* The log then also shows that the trouble is over. */
         (void)admin_wait_delay(status == 0                        ? STEP_PAUSE_MS
                                : status == ADMIN_KUBE_ROUND_WAITS ? WAIT_PAUSE_MS
                                                                   : IDLE_PAUSE_MS);

@@ -16,11 +16,11 @@ enum { SEED_COUNT = 3, LIST_SIZE = ADMIN_KUBE_PODS_MAX * CLUSTER_ADDRESS_SIZE };
 __attribute__((format(printf, 2, 3))) static void say(const struct admin_kube_round *round,
                                                       const char *format, ...)
 {
-    char line[ADMIN_KUBE_SAID_SIZE];
-    ADMIN_FORMAT(line, format);
-    if (strcmp(line, round->said) != 0)
-        printf("%s\n", line);
-    admin_store(round->said, ADMIN_KUBE_SAID_SIZE, "%s", line);
+    struct admin_text line;
+    ADMIN_FORMAT(line.text, format);
+    if (strcmp(line.text, round->said->text) != 0)
+        printf("%s\n", line.text);
+    *round->said = line;
 }
 
 /* ---- Other commands ---- */

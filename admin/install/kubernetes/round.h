@@ -12,8 +12,6 @@
 #include "admin/cli/text.h"
 #include "admin/install/kubernetes/plan.h"
 
-enum { ADMIN_KUBE_SAID_SIZE = 4096 };
-
 /* A round ends with 0 after a step, with one of these, or with the exit status of a failure. */
 enum { ADMIN_KUBE_ROUND_WAITS = 10, ADMIN_KUBE_ROUND_DONE = 11 };
 
@@ -27,7 +25,7 @@ struct admin_kube_round {
     const char *history_class;  /* NULL: the default storage class. */
     char profile[PATH_MAX];     /* A copy of the Secrets, which each round renews. */
     char new_profile[PATH_MAX]; /* `cluster new` makes this directory. */
-    char *said; /* The last line of the log: ADMIN_KUBE_SAID_SIZE bytes that all rounds share. */
+    struct admin_text *said;    /* The last line of the log, in memory that all rounds share. */
 };
 
 /* ---- round.c ---- */

@@ -38,10 +38,9 @@ int admin_rotate_look(struct admin_rotate *rotation)
 
 void admin_rotate_wait_for(struct admin_rotate *rotation, const char *format, ...)
 {
-    va_list arguments;
-    va_start(arguments, format);
-    json_t *text = json_vsprintf(format, arguments);
-    va_end(arguments);
+    struct admin_text obstacle;
+    ADMIN_FORMAT(obstacle.text, format);
+    json_t *text = json_string(obstacle.text);
     size_t at = 0, count = json_array_size(rotation->obstacles);
     while (at < count && !json_equal(json_array_get(rotation->obstacles, at), text))
         at++;

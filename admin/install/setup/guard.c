@@ -169,10 +169,10 @@ static int check(struct stop *stop)
     if (may_pass && guard->waits)
         return admin_fail(
             "nothing was stopped, since that has not become safe within --timeout: %s",
-            stop->verdict.text);
+            stop->verdict.why.text);
     struct admin_text harm =
         admin_text("Clients may be unable to read and write during this stop: %s.%s",
-                   stop->verdict.text, may_pass ? " --wait waits until the stop is safe." : "");
+                   stop->verdict.why.text, may_pass ? " --wait waits until the stop is safe." : "");
     return ask(stop, harm.text);
 }
 

@@ -55,13 +55,14 @@ static int invite_read(const char *path, struct admin_invite *invite)
                             strerror(errno));
     if (isatty(fileno(in)))
         fprintf(stderr, "Paste the invite, or press Ctrl-C and see `torc-setup --help`.\n");
-    bool is_invite = admin_invite_read(in, admin_why, invite);
+    struct admin_error error;
+    bool is_invite = admin_invite_read(in, &error, invite);
     if (!is_input)
         fclose(in);
     if (!is_invite)
         return admin_refuse("%s is no invite: %s. Give the whole file `invite` of the directory "
                             "that `torc-admin cluster new` made, as in `torc-setup <prod/invite`",
-                            is_input ? "the standard input" : path, admin_why);
+                            is_input ? "the standard input" : path, error.text);
     return 0;
 }
 

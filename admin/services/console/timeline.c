@@ -7,7 +7,7 @@
 #include "admin/cli/text.h"
 #include "admin/services/console/fields.h"
 
-enum { TEXT_SIZE = 2560, SHARDS_NAMED_MAX = 6 };
+enum { SHARDS_NAMED_MAX = 6 };
 
 /* In the text of an event about shards, this byte stands for their names. */
 #define SHARDS "\x01"
@@ -45,9 +45,9 @@ static json_t *draft_of(struct step *step, const char *key, struct sort sort, co
 __attribute__((format(printf, 4, 5))) static void tell(struct step *step, struct sort sort,
                                                        const json_t *shard, const char *format, ...)
 {
-    char text[TEXT_SIZE];
-    ADMIN_FORMAT(text, format);
-    json_array_append(json_object_get(draft_of(step, text, sort, text), "shards"),
+    struct admin_text event;
+    ADMIN_FORMAT(event.text, format);
+    json_array_append(json_object_get(draft_of(step, event.text, sort, event.text), "shards"),
                       json_object_get(shard, "shard"));
 }
 

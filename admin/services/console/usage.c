@@ -50,7 +50,7 @@ char *admin_console_usage(const struct admin_figures *figures, json_t *names)
         json_array_append_new(shards, shard);
     }
     json_t *json =
-        ADMIN_JSON("missing", admin_console_text(figures->missing), "shards", shards, "vnodes",
+        ADMIN_JSON("missing", admin_console_text(figures->missing.text), "shards", shards, "vnodes",
                    admin_figures_columns_json(figures), "names", admin_json_shared(names));
     char *text = json_dumps(json, JSON_COMPACT);
     TORC_ASSERT(text != NULL);

@@ -30,7 +30,6 @@ void admin_applier_init(struct admin_applier *applier, struct admin_applier_conf
     *applier = (struct admin_applier){.config = config,
                                       .replica = config.source->replicas[config.primary],
                                       .batch = empty,
-                                      .error = empty,
                                       .weight_max = WEIGHT_MAX,
                                       .read_offset = UINT64_MAX};
 }
@@ -38,7 +37,6 @@ void admin_applier_init(struct admin_applier *applier, struct admin_applier_conf
 void admin_applier_fini(struct admin_applier *applier)
 {
     base_builder_fini(&applier->batch);
-    base_builder_fini(&applier->error);
 }
 
 /* ---- Commands that cannot be applied ---- */
@@ -94,14 +92,13 @@ static enum admin_follow_outcome stop_at_scope(struct admin_applier *applier,
                                                enum admin_scope_verdict verdict)
 {
     struct admin_follow_site *site = applier->config.site;
-    site->trouble = admin_text(
-        "the source's command %s %s", applier->last.text,
+    return ADMIN_FAIL_AS(
+        ADMIN_FOLLOW_STOPPED, &site->trouble, "the source's command %s %s", applier->last.text,
         verdict == ADMIN_SCOPE_FOREIGN
             ? "shows that a slot has migrated. " ADMIN_FOLLOW_MIGRATION_ADVICE
             : "mixes excluded keys with others. Exclude its other keys too, and run this "
               "command again. Or stop the source's clients from sending such commands, and "
               "add --restart, which takes a new snapshot");
-    return ADMIN_FOLLOW_STOPPED;
 }
 
 static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
@@ -114,7 +111,8 @@ static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
     if (limit == LIBTORC_TRANSACTION_LIMIT)
         shown = admin_text("it works on more than 256 MiB of data");
     bool can_raise = can_raise_limit(applier, limit);
-    site->trouble = admin_text(
+    return ADMIN_FAIL_AS(
+        ADMIN_FOLLOW_STOPPED, &site->trouble,
         "the source's command %s cannot be applied: %s. %s%s%s the source's clients from "
         "sending such commands, and add --restart, which takes a new snapshot",
         applier->last.text, shown.text,
@@ -124,7 +122,6 @@ static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
                   : "",
         has_keys ? "To continue without the key, add --exclude PATTERN. " : "",
         can_raise || has_keys ? "Or stop" : "Stop");
-    return ADMIN_FOLLOW_STOPPED;
 }
 
 /* ---- Commands that run alone ---- */
@@ -144,17 +141,16 @@ static enum admin_follow_outcome swap_run(struct admin_follow_site *site,
     enum admin_follow_outcome outcome = admin_follow_site_read(site);
     if (outcome != ADMIN_FOLLOW_DONE)
         return outcome;
-    if (stream->spool_id != next->streams[0].spool_id || stream->offset != offset) {
-        site->trouble = admin_text("another command has changed the cluster");
-        return ADMIN_FOLLOW_AGAIN;
-    }
+    if (stream->spool_id != next->streams[0].spool_id || stream->offset != offset)
+        return ADMIN_FAIL_AS(ADMIN_FOLLOW_AGAIN, &site->trouble,
+                             "another command has changed the cluster");
     if (site->swaps == swaps)
         return admin_follow_site_run(site, 0 /* database */, words, 3, NULL);
     if (site->swaps == swaps + 1)
         return ADMIN_FOLLOW_DONE;
-    site->trouble = admin_text("the cluster has had %" PRIu64 " SWAPDBs instead of %" PRIu64,
-                               site->swaps, swaps);
-    return ADMIN_FOLLOW_REFUSED;
+    return ADMIN_FAIL_AS(ADMIN_FOLLOW_REFUSED, &site->trouble,
+                         "the cluster has had %" PRIu64 " SWAPDBs instead of %" PRIu64, site->swaps,
+                         swaps);
 }
 
 /* A flush may be repeated, since no later command is applied until the position has passed it. */
@@ -215,7 +211,7 @@ static bool command_take(struct admin_applier *applier, const struct admin_sourc
                                       &next->exclusions, stream->database};
     enum admin_scope_verdict verdict = ADMIN_SCOPE_TAKEN;
     struct base_bytes key = {NULL, 0};
-    base_builder_clear(&applier->error);
+    applier->error.text[0] = '\0';
     struct admin_effect effect = admin_effect_of(command->words, command->count, &applier->error);
     if (effect.kind != ADMIN_EFFECT_NONE && effect.kind != ADMIN_EFFECT_SELECT)
         verdict = admin_scope_judge(&scope, command, &key);
@@ -227,14 +223,12 @@ static bool command_take(struct admin_applier *applier, const struct admin_sourc
         effect.kind = verdict == ADMIN_SCOPE_EXCLUDED || verdict == ADMIN_SCOPE_IGNORED
                           ? ADMIN_EFFECT_NONE
                           : ADMIN_EFFECT_REFUSED;
-    if (effect.kind == ADMIN_EFFECT_SWAPDB && next->count > 1) {
-        base_builder_text(&applier->error, "it would also swap the keys of the other primaries");
-        effect.kind = ADMIN_EFFECT_REFUSED;
-    }
-    if (effect.kind == ADMIN_EFFECT_WRITE && stream->database >= BASE_DATABASES_MAX) {
-        base_builder_text(&applier->error, "torc has only the databases 0 to 255");
-        effect.kind = ADMIN_EFFECT_REFUSED;
-    }
+    if (effect.kind == ADMIN_EFFECT_SWAPDB && next->count > 1)
+        effect.kind = ADMIN_FAIL_AS(ADMIN_EFFECT_REFUSED, &applier->error,
+                                    "it would also swap the keys of the other primaries");
+    if (effect.kind == ADMIN_EFFECT_WRITE && stream->database >= BASE_DATABASES_MAX)
+        effect.kind = ADMIN_FAIL_AS(ADMIN_EFFECT_REFUSED, &applier->error,
+                                    "torc has only the databases 0 to 255");
     if (effect.kind == ADMIN_EFFECT_NONE || effect.kind == ADMIN_EFFECT_SELECT) {
         stream->database =
             effect.kind == ADMIN_EFFECT_SELECT ? effect.databases[0] : stream->database;
@@ -279,7 +273,7 @@ static bool spool_fails(const struct admin_applier *applier, enum torc_status st
 static bool gather(struct admin_applier *applier, struct admin_follow_position *next,
                    struct gathered *gathered)
 {
-    struct admin_text *error = &applier->config.site->trouble;
+    struct admin_error *error = &applier->config.site->trouble;
     const struct admin_follow_stream *stream = &next->streams[applier->config.primary];
     const uint64_t first = stream->offset;
     struct admin_source_command command;
@@ -339,7 +333,7 @@ enum admin_follow_outcome admin_applier_step(struct admin_applier *applier,
     if (gathered.verdict != ADMIN_SCOPE_TAKEN)
         return stop_at_scope(applier, gathered.verdict);
     if (gathered.alone.kind == ADMIN_EFFECT_REFUSED)
-        return stop_at_command(applier, base_builder_bytes(&applier->error), LIBTORC_NO_LIMIT,
+        return stop_at_command(applier, base_bytes_text(applier->error.text), LIBTORC_NO_LIMIT,
                                gathered.has_keys);
     if (stream->offset == stored->offset &&
         strcmp(stream->replication_id, stored->replication_id) == 0 &&

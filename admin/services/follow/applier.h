@@ -22,8 +22,9 @@ struct admin_applier_config {
 struct admin_applier {
     struct admin_applier_config config;
     struct admin_source_replica *replica;
-    struct base_builder batch, error;
-    size_t weight_max;    /* The next batch ends when its commands name so many keys. */
+    struct base_builder batch;
+    struct admin_error error; /* Why the last command is refused. */
+    size_t weight_max;        /* The next batch ends when its commands name so many keys. */
     uint64_t read_offset; /* The reader of the spool stands here. UINT64_MAX: it has not begun. */
     uint64_t spool_id;    /* That offset belongs to this spool. */
     uint64_t refused_at;  /* The command at this offset has failed alone, */

@@ -40,7 +40,7 @@ static int libraries_list(struct finish_primary *primary, struct admin_source_re
 {
     return admin_finish_ask(primary, ret_reply, "FUNCTION LIST WITHCODE") == TORC_OK
                ? 0
-               : admin_fail("%s. " CLOSED, admin_source_link_error(primary->link));
+               : admin_fail("%s. " CLOSED, admin_source_link_error(primary->link).text);
 }
 
 /* The cluster has the functions of the first primary, so no other primary may have further ones. */
@@ -95,7 +95,7 @@ static int census_take(struct census *census, struct finish_primary *primary)
              admin_source_keys_walk(primary->link, key_count, census) != TORC_OK))
             return admin_fail("%s. " CLOSED, admin_is_interrupted()
                                                  ? "interrupted"
-                                                 : admin_source_link_error(primary->link));
+                                                 : admin_source_link_error(primary->link).text);
     }
     return 0;
 }

@@ -51,13 +51,12 @@ static enum admin_follow_outcome copy_discard(struct copier_primary *primary, co
         (copier->follower->wish->import.is_trial && copier->has_passed))
         return ADMIN_FOLLOW_DONE;
     admin_progress_break(&copier->progress);
-    if (copier->follower->wish->is_alone && copier->has_passed) {
-        copier->site->trouble = admin_text(
+    if (copier->follower->wish->is_alone && copier->has_passed)
+        return ADMIN_FAIL_AS(
+            ADMIN_FOLLOW_STOPPED, &copier->site->trouble,
             "the copy of %s may be stale: %s. Stop its writers and run this command again, "
             "or use --follow",
             server_of(primary)->name, reason);
-        return ADMIN_FOLLOW_STOPPED;
-    }
     admin_service_log(BASE_LOG_WARN, "import_trouble", "all keys of %s must be copied again: %s",
                       server_of(primary)->name, reason);
     admin_follow_copy_state_set(stream_of(primary), ADMIN_COPY_IS_STALE, 0 /* stamp */);
@@ -73,7 +72,8 @@ static enum admin_follow_outcome info_read(struct copier_primary *primary,
     struct admin_source_reply reply;
     enum torc_status status = admin_source_ask(primary->link, &reply, "INFO all");
     if (status == TORC_OK && admin_source_is_replica(reply.text))
-        status = admin_source_link_fail(primary->link, TORC_BUSY, "is no primary any more");
+        status = ADMIN_FAIL_AS(TORC_BUSY, admin_source_link_failure(primary->link),
+                               "is no primary any more");
     if (status != TORC_OK)
         return admin_copier_link_fail(primary, status);
     *ret_look = admin_audit_look_of(reply.text);
@@ -94,13 +94,13 @@ static enum admin_follow_outcome server_find(struct copier_primary *primary)
 {
     struct copier *copier = primary->copier;
     struct admin_primaries *source = &copier->follower->source;
-    struct admin_text *trouble = &copier->site->trouble;
+    struct admin_error *trouble = &copier->site->trouble;
     if (!source->layout.is_cluster)
         return ADMIN_FOLLOW_DONE;
     if (admin_primaries_find(source->source, &copier->next, trouble, &source->seen) != TORC_OK)
         return ADMIN_FOLLOW_AGAIN;
     if (!admin_primaries_keep_slots(&source->seen, source->layout.checksum, trouble)) {
-        admin_text_add(trouble, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        ADMIN_APPEND(trouble->text, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
         return ADMIN_FOLLOW_STOPPED;
     }
     source->layout.primaries[primary->index] = source->seen.primaries[primary->index];
@@ -110,7 +110,7 @@ static enum admin_follow_outcome server_find(struct copier_primary *primary)
 /* A refusal leaves the audit without notifications, so that every write makes the copy stale. */
 static enum admin_follow_outcome subscribe(struct copier_primary *primary)
 {
-    struct admin_text *trouble = &primary->copier->site->trouble;
+    struct admin_error *trouble = &primary->copier->site->trouble;
     if (admin_source_link_open(server_of(primary), -1 /* cancel_fd */, trouble,
                                &primary->subscription) != TORC_OK)
         return ADMIN_FOLLOW_AGAIN;
@@ -119,7 +119,7 @@ static enum admin_follow_outcome subscribe(struct copier_primary *primary)
         status = admin_notifications_catch_up(primary->subscription, admin_copier_hear, primary);
     if (status == TORC_OK)
         return ADMIN_FOLLOW_DONE;
-    *trouble = admin_text("%s", admin_source_link_error(primary->subscription));
+    ADMIN_FAIL_INTO(trouble, "%s", admin_source_link_error(primary->subscription).text);
     admin_source_link_close(primary->subscription);
     primary->subscription = NULL;
     if (!admin_source_is_answered(status))
@@ -170,11 +170,10 @@ static enum admin_follow_outcome look(struct copier_primary *primary)
     if (primary->subscription != NULL &&
         (primary->has_lost_subscription ||
          admin_notifications_catch_up(primary->subscription, admin_copier_hear, primary) !=
-             TORC_OK)) {
-        primary->copier->site->trouble = admin_text("the subscription is broken: %s",
-                                                    admin_source_link_error(primary->subscription));
-        return ADMIN_FOLLOW_AGAIN;
-    }
+             TORC_OK))
+        return ADMIN_FAIL_AS(ADMIN_FOLLOW_AGAIN, &primary->copier->site->trouble,
+                             "the subscription is broken: %s",
+                             admin_source_link_error(primary->subscription).text);
     struct admin_audit_verdict verdict = admin_audit_judge(&primary->audit, &seen);
     if (verdict.has_changed)
         primary->changed_ms = admin_now_ms();
@@ -201,7 +200,8 @@ static bool pass_is_due(struct copier_primary *primary)
         primary->copier->follower->wish->is_alone ||
         admin_now_ms() - primary->changed_ms >= QUIET_MS)
         return true;
-    primary->trouble = admin_text(
+    return ADMIN_FAIL_INTO(
+        &primary->trouble,
         "%s %s%s, so its keys are copied only once its writers have stopped. For a short "
         "pause, set its notify-keyspace-events to EA, and allow PSUBSCRIBE and allchannels",
         server_of(primary)->name,
@@ -209,7 +209,6 @@ static bool pass_is_due(struct copier_primary *primary)
         : letters[0] == '\0'           ? "sends no keyspace notifications"
                                        : "has sent no keyspace notification of the classes ",
         letters);
-    return false;
 }
 
 /* `--finish` may have seen a whole copy, and be about to open the cluster. Taking the site between the commit and the
@@ -323,7 +322,7 @@ static enum admin_follow_outcome turn_take(struct copier_primary *primary)
     if (outcome != ADMIN_FOLLOW_AGAIN)
         return outcome;
     if (copier->follower->wish->is_alone) {
-        admin_text_add(&copier->site->trouble, ". Run this command again");
+        ADMIN_APPEND(copier->site->trouble.text, ". Run this command again");
         return ADMIN_FOLLOW_STOPPED;
     }
     primary->trouble = copier->site->trouble;
@@ -389,10 +388,9 @@ static enum admin_follow_outcome position_take(struct copier *copier)
         return outcome;
     if (!admin_follow_position_is_copied(&site->position) ||
         site->position.layout_checksum != follower->source.layout.checksum ||
-        !admin_exclusions_cover(&follower->wish->import.exclusions, &site->position.exclusions)) {
-        site->trouble = admin_text("another command has restarted the import");
-        return ADMIN_FOLLOW_STOPPED;
-    }
+        !admin_exclusions_cover(&follower->wish->import.exclusions, &site->position.exclusions))
+        return ADMIN_FAIL_AS(ADMIN_FOLLOW_STOPPED, &site->trouble,
+                             "another command has restarted the import");
     struct admin_follow_position *next = &copier->next;
     base_entropy_fill(&run_id, sizeof(run_id));
     *next = site->position;
@@ -453,11 +451,11 @@ static enum admin_follow_outcome alone_run(struct copier *copier)
         }
         i++;
     }
-    copier->site->trouble = admin_text(
-        "%s", admin_is_interrupted() ? "interrupted"
-                                     : "the source is still being written. Stop its writers and "
-                                       "run this command again, or use --follow");
-    return ADMIN_FOLLOW_STOPPED;
+    return ADMIN_FAIL_AS(ADMIN_FOLLOW_STOPPED, &copier->site->trouble, "%s",
+                         admin_is_interrupted()
+                             ? "interrupted"
+                             : "the source is still being written. Stop its writers and "
+                               "run this command again, or use --follow");
 }
 
 enum admin_follow_outcome admin_copier_run(struct follower *follower)

@@ -24,7 +24,7 @@ enum admin_follow_outcome admin_copier_site_retake(struct copier *copier, struct
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
     while (outcome == ADMIN_FOLLOW_AGAIN) {
         if (copier->follower->wish->is_alone && retry->tries >= LONE_TRIES_MAX) {
-            admin_text_add(&site->trouble, ". Run this command again");
+            ADMIN_APPEND(site->trouble.text, ". Run this command again");
             return ADMIN_FOLLOW_STOPPED;
         }
         admin_copier_tell(copier, retry->tries > 1 ? site->trouble.text : NULL);
@@ -50,11 +50,11 @@ static enum admin_follow_outcome position_judge(struct admin_follow_site *site, 
         return ADMIN_FOLLOW_OPEN;
     if (position_is(&site->position, run_id, commits) && !admin_follow_site_has_recovered(site))
         return ADMIN_FOLLOW_DONE;
-    site->trouble = admin_text(
-        "%s", admin_follow_site_has_recovered(site)
-                  ? "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE
-                  : "another command has taken the import over");
-    return ADMIN_FOLLOW_STOPPED;
+    return ADMIN_FAIL_AS(
+        ADMIN_FOLLOW_STOPPED, &site->trouble, "%s",
+        admin_follow_site_has_recovered(site)
+            ? "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE
+            : "another command has taken the import over");
 }
 
 enum admin_follow_outcome admin_copier_position_check(struct copier *copier)
@@ -94,12 +94,14 @@ static enum admin_follow_outcome refusal_report(struct copier *copier,
         base_slice_is(name.text, "XGROUP"))
         (void)admin_source_reply_next(&command, &key);
     if (base_slice_is(name.text, "FUNCTION"))
-        site->trouble = admin_text(
+        ADMIN_FAIL_INTO(
+            &site->trouble,
             "a library of the source's functions cannot be copied: %s. Change it there, and "
             "run this command again",
             reason.text);
     else
-        site->trouble = admin_text(
+        ADMIN_FAIL_INTO(
+            &site->trouble,
             "the key \"%s\" in database %u cannot be copied: %s. If a limit is the reason, raise "
             "it with %s. Or add --exclude PATTERN, and run this command again",
             admin_source_show(key.text).text, copier->database, reason.text,

@@ -26,7 +26,7 @@ struct copier_primary {
     struct admin_audit audit;
     struct admin_key_set changed, streams;
     uint64_t retry_ms; /* After a failure, the primary rests until then. */
-    struct admin_text trouble;
+    struct admin_error trouble;
 
     /* The last look. */
     struct admin_keyspace keyspace;

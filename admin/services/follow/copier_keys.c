@@ -32,7 +32,7 @@ enum admin_follow_outcome admin_copier_link_fail(struct copier_primary *primary,
                                                  enum torc_status status)
 {
     struct admin_follow_site *site = primary->copier->site;
-    site->trouble = admin_text("%s", admin_source_link_error(primary->link));
+    ADMIN_FAIL_INTO(&site->trouble, "%s", admin_source_link_error(primary->link).text);
     return status == TORC_DENIED || status == TORC_UNSUPPORTED || status == TORC_TOO_LARGE
                ? ADMIN_FOLLOW_STOPPED
                : ADMIN_FOLLOW_AGAIN;
@@ -41,9 +41,9 @@ enum admin_follow_outcome admin_copier_link_fail(struct copier_primary *primary,
 static enum admin_follow_outcome key_refuse(struct copier *copier, struct admin_set_key key,
                                             const char *reason)
 {
-    copier->site->trouble = admin_text("the key \"%s\" in database %" PRIu32 " %s",
-                                       admin_source_show(key.name).text, key.database, reason);
-    return ADMIN_FOLLOW_STOPPED;
+    return ADMIN_FAIL_AS(ADMIN_FOLLOW_STOPPED, &copier->site->trouble,
+                         "the key \"%s\" in database %" PRIu32 " %s",
+                         admin_source_show(key.name).text, key.database, reason);
 }
 
 /* Waits until the bytes that were read are within the rate. Idle time is saved up for one nap only. */
@@ -206,8 +206,8 @@ enum admin_follow_outcome admin_copier_page_copy(struct copier_primary *primary,
     if (status == TORC_OK &&
         (!admin_source_reply_next(&reply, &next) || !admin_source_reply_next(&reply, &names) ||
          !base_number_read_unsigned(next.text, &cursor)))
-        status = admin_source_link_fail(primary->link, TORC_UNSUPPORTED,
-                                        "answers SCAN without a cursor and keys");
+        status = ADMIN_FAIL_AS(TORC_UNSUPPORTED, admin_source_link_failure(primary->link),
+                               "answers SCAN without a cursor and keys");
     if (status != TORC_OK)
         return admin_copier_link_fail(primary, status);
     const uint64_t count = (uint64_t)names.number, size = names.items.size;

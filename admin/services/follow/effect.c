@@ -31,11 +31,7 @@ static struct base_bytes name_of(struct base_bytes word)
     return base_word_is(word, "restore-asking") ? base_bytes_text("restore") : word;
 }
 
-static struct admin_effect refuse(struct base_builder *error, const char *reason)
-{
-    base_builder_text(error, reason);
-    return (struct admin_effect){.kind = ADMIN_EFFECT_REFUSED};
-}
+static const struct admin_effect refused = {.kind = ADMIN_EFFECT_REFUSED};
 
 static bool databases_read(const struct base_bytes *words, size_t count, uint64_t limit,
                            struct admin_effect *effect)
@@ -96,7 +92,7 @@ static bool is_duplicate(const struct base_bytes *words, size_t count)
 }
 
 static struct admin_effect write_of(const struct base_bytes *words, size_t count,
-                                    struct base_builder *error)
+                                    struct admin_error *error)
 {
     static const char *const many_keys[] = {"del", "unlink", "mset", "msetnx", "msetex", NULL};
     struct admin_effect effect = {.kind = ADMIN_EFFECT_WRITE,
@@ -107,22 +103,25 @@ static struct admin_effect write_of(const struct base_bytes *words, size_t count
         effect.size += WORD_HEAD_SIZE_MAX + words[i].size;
     if (count > ROUTER_RESP_ARGS_MAX ||
         effect.size - count * (WORD_HEAD_SIZE_MAX - WORD_HEAD_SIZE_MIN) > COMMAND_SIZE_MAX)
-        return refuse(error, "it has more than 1,048,576 words, or more than 64 MiB");
+        return ADMIN_FAIL_AS(refused, error,
+                             "it has more than 1,048,576 words, or more than 64 MiB");
     if (base_word_is(words[0], "function") || base_word_is(words[0], "restore-asking"))
         return effect;
-    size_t error_at = error->size;
-    enum torc_status status = router_embedded_check(words, count, error, &traits);
-    error->size = error_at; /* That error quotes values. */
+    struct base_builder unshown =
+        base_builder_empty(base_allocator_system()); /* It quotes values. */
+    enum torc_status status = router_embedded_check(words, count, &unshown, &traits);
+    base_builder_fini(&unshown);
     if (status == TORC_INVALID)
-        return refuse(error, "torc has no such command");
+        return ADMIN_FAIL_AS(refused, error, "torc has no such command");
     if (status != TORC_OK || (traits & ROUTER_EMBEDDED_WATCHES) != 0)
-        return refuse(error, "it is no write of keys. Scripts must come as their effects, as they "
+        return ADMIN_FAIL_AS(refused, error,
+                             "it is no write of keys. Scripts must come as their effects, as they "
                              "do from Redis 5 on");
     return effect;
 }
 
 struct admin_effect admin_effect_of(const struct base_bytes *words, size_t count,
-                                    struct base_builder *error)
+                                    struct admin_error *error)
 {
     /* No client sees the cluster, so a MULTI may be spread over batches, and a message has no receiver. */
     static const char *const idle[] = {"ping",    "replconf", "multi",  "exec",
@@ -139,12 +138,12 @@ struct admin_effect admin_effect_of(const struct base_bytes *words, size_t count
         effect.kind = ADMIN_EFFECT_SELECT;
         return count == 2 && databases_read(words, count, UINT32_MAX, &effect)
                    ? effect
-                   : refuse(error, "it names no database");
+                   : ADMIN_FAIL_AS(refused, error, "it names no database");
     }
     if (!base_word_is(words[0], "swapdb"))
         return write_of(words, count, error);
     if (count != 3 || !databases_read(words, count, BASE_DATABASES_MAX, &effect))
-        return refuse(error, "torc has only the databases 0 to 255");
+        return ADMIN_FAIL_AS(refused, error, "torc has only the databases 0 to 255");
     if (effect.databases[0] != effect.databases[1])
         effect.kind = ADMIN_EFFECT_SWAPDB;
     return effect;

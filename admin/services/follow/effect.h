@@ -5,6 +5,7 @@
 #ifndef TORC_ADMIN_SERVICES_FOLLOW_EFFECT_H
 #define TORC_ADMIN_SERVICES_FOLLOW_EFFECT_H
 
+#include "admin/cli/error.h"
 #include "lib/base/builder.h"
 #include "lib/base/number.h"
 
@@ -25,9 +26,9 @@ struct admin_effect {
     size_t size;      /* No more bytes does admin_effect_write append for it. */
 };
 
-/* There must be at least one word. For REFUSED it appends the reason to `error`. */
+/* There must be at least one word. For REFUSED, `error` says why. */
 struct admin_effect admin_effect_of(const struct base_bytes *words, size_t count,
-                                    struct base_builder *error);
+                                    struct admin_error *error);
 /* Appends a WRITE in RESP. */
 void admin_effect_write(const struct base_bytes *words, size_t count, struct base_builder *out);
 

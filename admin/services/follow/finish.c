@@ -32,7 +32,7 @@ enum {
 /* Fails if another server than the source may take writes. */
 static int servers_check(struct finish *finish)
 {
-    struct admin_text error;
+    struct admin_error error;
     if (!admin_finish_servers_are_steady(finish, &error))
         return admin_fail("%s. " CLOSED, error.text);
     const struct admin_tool_report *report = admin_finish_follower_report(finish->site.view);
@@ -158,25 +158,26 @@ static int follower_await(struct finish *finish, bool wants_quiet)
     }
 }
 
-/* Pauses the writers until the time that the first call has set. Returns NULL, or why a primary is not paused. */
-static const char *pause_send(struct finish *finish)
+/* Pauses the writers until the time that the first call has set. False: `error` says why a primary is not paused. */
+static bool pause_send(struct finish *finish, struct admin_error *error)
 {
     struct admin_source_reply reply;
     const uint64_t now_ms = admin_now_ms(),
                    from_ms = finish->paused_ms != 0 ? finish->paused_ms : now_ms;
     const uint64_t end_ms = from_ms + finish->wish->pause_ms;
-    const char *error = NULL;
+    bool is_paused = true;
     if (end_ms <= now_ms)
-        return "the pause has ended";
+        return ADMIN_FAIL_INTO(error, "the pause has ended");
     struct admin_text command =
         admin_text("CLIENT PAUSE %llu WRITE", (unsigned long long)(end_ms - now_ms));
     for (size_t i = 0; i < finish->count; i++) {
         if (admin_finish_ask(&finish->primaries[i], &reply, command.text) == TORC_OK)
             finish->paused_ms = from_ms;
         else
-            error = admin_source_link_error(finish->primaries[i].link);
+            is_paused = ADMIN_FAIL_INTO(error, "%s",
+                                        admin_source_link_error(finish->primaries[i].link).text);
     }
-    return error;
+    return is_paused;
 }
 
 /* Returns whether at least one primary takes writes again. */
@@ -208,9 +209,10 @@ static int writers_pause(struct finish *finish)
             return admin_fail("the cluster does not catch up, so the writers were not paused. Slow "
                               "them down or stop them. " CLOSED);
     }
-    const char *error = pause_send(finish);
-    if (error != NULL)
-        return admin_fail("%s. Stop the writers yourself, and leave --pause-writers out", error);
+    struct admin_error error;
+    if (!pause_send(finish, &error))
+        return admin_fail("%s. Stop the writers yourself, and leave --pause-writers out",
+                          error.text);
     fprintf(stderr,
             "The source's writers are paused for %s. If this command is killed before it opens the "
             "cluster, send each primary CLIENT UNPAUSE.\n",
@@ -223,7 +225,7 @@ static int writers_pause(struct finish *finish)
 static void writers_resume(struct finish *finish)
 {
     if (admin_finish_is_open(finish) || !unpause_send(finish) ||
-        (admin_finish_is_open(finish) && pause_send(finish) == NULL))
+        (admin_finish_is_open(finish) && pause_send(finish, NULL /* error */)))
         fputs("The source's writers stay paused. CLIENT UNPAUSE ends that.\n", stderr);
     else
         fputs("The source takes writes again.\n", stderr);
@@ -286,7 +288,7 @@ static int cluster_open(struct finish *finish)
 /* Returns ADMIN_EXIT_WRITTEN_AFTERWARDS if the open cluster may lack a write. */
 static int last_check(struct finish *finish)
 {
-    struct admin_text error;
+    struct admin_error error;
     for (size_t i = 0; i < finish->count; i++) {
         struct finish_primary *primary = &finish->primaries[i];
         if (admin_finish_look(finish, primary, &primary->last) == 0 &&
@@ -333,7 +335,7 @@ static int conclude(struct finish *finish, uint64_t began_ms)
     const uint64_t now_ms = admin_now_ms();
     const uint64_t pause_end_ms = admin_unix_ms() + finish->paused_ms + wish->pause_ms - now_ms;
     FILE *out = admin_out();
-    if (finish->paused_ms != 0 && pause_send(finish) != NULL)
+    if (finish->paused_ms != 0 && !pause_send(finish, NULL /* error */))
         fputs("warning: the source has not confirmed that its writers are still paused\n", stderr);
     for (size_t i = 0; i < finish->count; i++) {
         if (finish->paused_ms != 0 && finish->paused_ms + wish->pause_ms > now_ms)

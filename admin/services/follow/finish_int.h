@@ -69,7 +69,7 @@ int admin_finish_streams_check(struct finish *finish);
 /* Looks again, and fails if a client has written since the first look. */
 int admin_finish_quiet_check(struct finish *finish);
 /* Whether only the primaries take writes, and still own their slots. Otherwise writes the reason. */
-bool admin_finish_servers_are_steady(struct finish *finish, struct admin_text *error);
+bool admin_finish_servers_are_steady(struct finish *finish, struct admin_error *error);
 /* Reads the position, and keeps it if the cluster does not answer. */
 int admin_finish_position_read(struct finish *finish, bool *ret_has_answered);
 bool admin_finish_is_open(struct finish *finish);

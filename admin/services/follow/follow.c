@@ -25,14 +25,14 @@ static bool has_keys(const struct admin_follow_position *position)
 
 int admin_follow_way_choose(struct admin_follow_wish *wish)
 {
-    struct admin_text text;
+    struct admin_error error;
     enum torc_status status =
-        wish->scans ? TORC_OK : admin_source_psync_check(&wish->source, &text);
+        wish->scans ? TORC_OK : admin_source_psync_check(&wish->source, &error);
     if (status != TORC_UNSUPPORTED)
-        return status == TORC_OK ? 0 : admin_fail("%s", text.text);
+        return status == TORC_OK ? 0 : admin_fail("%s", error.text);
     fprintf(stderr,
             "note: this import copies the keys with SCAN, because it cannot use PSYNC (%s).\n",
-            text.text);
+            error.text);
     wish->scans = true;
     return 0;
 }
@@ -51,16 +51,16 @@ static int way_recall(struct follower *follower)
 
 static int spools_open(struct follower *follower)
 {
-    struct admin_text error;
+    struct admin_error error;
     return follower->wish->scans || admin_primaries_open(&follower->source, &error)
                ? 0
                : admin_fail("%s", error.text);
 }
 
 /* Tells the nodes too, since `status` would otherwise show only a follower that does not report. */
-static int migration_refuse(struct follower *follower, struct admin_text *error)
+static int migration_refuse(struct follower *follower, struct admin_error *error)
 {
-    admin_text_add(error, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+    ADMIN_APPEND(error->text, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
                                              .phase = "stopped",
                                              .trouble = error->text,
@@ -73,7 +73,7 @@ static int migration_refuse(struct follower *follower, struct admin_text *error)
 static int primaries_find(struct follower *follower, bool begins)
 {
     static const struct admin_follow_position none;
-    struct admin_text error;
+    struct admin_error error;
     const struct admin_follow_position *position = begins ? &none : &follower->site.position;
     const struct admin_source_peer given = admin_source_peer_of(&follower->wish->source);
     struct admin_source_layout *layout = &follower->source.layout;
@@ -136,7 +136,7 @@ static json_t *checks_merge(json_t *all, json_t *one, const char *source)
 
 static int migrations_exclude(struct admin_primaries *source)
 {
-    struct admin_text error;
+    struct admin_error error;
     for (size_t i = 0; source->layout.is_cluster && i < source->layout.count; i++) {
         if (admin_source_layout_get(source->source, &source->layout.primaries[i], &error,
                                     &source->seen) != TORC_OK)

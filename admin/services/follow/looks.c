@@ -30,7 +30,7 @@ enum { SILENT_MS = 10000 }; /* A follower reports each second. */
 enum torc_status admin_finish_ask(struct finish_primary *primary,
                                   struct admin_source_reply *ret_reply, const char *command)
 {
-    struct admin_text error;
+    struct admin_error error;
     struct admin_source_link *link;
     enum torc_status status = admin_source_ask(primary->link, ret_reply, "%s", command);
     if (status != TORC_IO ||
@@ -50,7 +50,7 @@ int admin_finish_look(const struct finish *finish, struct finish_primary *primar
     enum torc_status status =
         admin_finish_ask(primary, &reply, finish->is_copied ? "INFO all" : "INFO");
     if (status != TORC_OK)
-        return admin_fail("%s%s", admin_source_link_error(primary->link),
+        return admin_fail("%s%s", admin_source_link_error(primary->link).text,
                           status == TORC_DENIED ? ". " SAME_OPTIONS : "");
     const struct base_bytes info = reply.text;
     if (!base_word_is(admin_source_info_text(info, "role"), "master"))
@@ -125,13 +125,13 @@ int admin_finish_quiet_check(struct finish *finish)
 }
 
 static int unreachable_report(const struct finish *finish, enum torc_status status,
-                              struct admin_text *error)
+                              struct admin_error *error)
 {
     if (status == TORC_DENIED)
         return admin_fail("%s. " SAME_OPTIONS ". " CLOSED, error->text);
     /* A server that misses a client certificate may just reset the connection. */
     if (finish->wish->source.tls != NULL)
-        admin_text_add(error, ". " SAME_OPTIONS);
+        ADMIN_APPEND(error->text, ". " SAME_OPTIONS);
     return admin_fail("%s. " CLOSED ", since only the source can confirm that no write is missing. "
                       "If the source is gone for good, %s opens the cluster as it is",
                       error->text, ADMIN_COMMAND("loading end"));
@@ -156,7 +156,7 @@ static int address_recall(struct finish *finish)
 
 static int primary_open(struct finish *finish, size_t index)
 {
-    struct admin_text error;
+    struct admin_error error;
     struct finish_primary *primary = &finish->primaries[index];
     const struct admin_source_peer *server = &finish->layout.primaries[index];
     const char *id = finish->site.position.streams[index].replication_id;
@@ -182,18 +182,18 @@ static int primary_open(struct finish *finish, size_t index)
 }
 
 static bool slots_are_kept(const struct finish *finish, const struct admin_source_layout *layout,
-                           struct admin_text *error)
+                           struct admin_error *error)
 {
     bool are_kept =
         admin_primaries_keep_slots(layout, finish->site.position.layout_checksum, error);
     if (!are_kept && layout->is_cluster)
-        admin_text_add(error, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        ADMIN_APPEND(error->text, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
     return are_kept;
 }
 
 int admin_finish_source_open(struct finish *finish)
 {
-    struct admin_text error;
+    struct admin_error error;
     int code = finish->wish->source.port == 0 ? address_recall(finish) : 0;
     if (code != 0)
         return code;
@@ -223,7 +223,7 @@ void admin_finish_source_close(struct finish *finish)
 }
 
 /* A failover needs the votes of most primaries, so a deposed primary cannot pass while all primaries are asked. */
-bool admin_finish_servers_are_steady(struct finish *finish, struct admin_text *error)
+bool admin_finish_servers_are_steady(struct finish *finish, struct admin_error *error)
 {
     for (size_t i = 0; i < finish->count; i++) {
         struct finish_primary *primary = &finish->primaries[i];
@@ -237,11 +237,10 @@ bool admin_finish_servers_are_steady(struct finish *finish, struct admin_text *e
                                     &finish->seen) != TORC_OK ||
             !slots_are_kept(finish, &finish->seen, error))
             return false;
-        if (finish->count > 1 && !admin_source_layout_equal(&finish->seen, &finish->layout)) {
-            *error = admin_text("%s names another primary for some slots. " FAILOVER_ADVICE,
-                                primary->source.name);
-            return false;
-        }
+        if (finish->count > 1 && !admin_source_layout_equal(&finish->seen, &finish->layout))
+            return ADMIN_FAIL_INTO(error,
+                                   "%s names another primary for some slots. " FAILOVER_ADVICE,
+                                   primary->source.name);
     }
     return true;
 }

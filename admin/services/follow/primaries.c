@@ -11,9 +11,8 @@
 
 enum torc_status admin_primaries_find(const struct admin_source *source,
                                       const struct admin_follow_position *position,
-                                      struct admin_text *error, struct admin_source_layout *layout)
+                                      struct admin_error *error, struct admin_source_layout *layout)
 {
-    struct admin_text later_error;
     const struct admin_source_peer given = admin_source_peer_of(source);
     enum torc_status status = admin_source_layout_get(source, &given, error, layout);
     for (size_t i = 0;
@@ -21,7 +20,7 @@ enum torc_status admin_primaries_find(const struct admin_source *source,
          i++) {
         const struct admin_source_peer *server = &position->streams[i].server;
         if (!admin_source_peer_equal(server, &given) &&
-            admin_source_layout_get(source, server, &later_error, layout) == TORC_OK &&
+            admin_source_layout_get(source, server, NULL /* error */, layout) == TORC_OK &&
             layout->count > 1)
             status = TORC_OK;
     }
@@ -29,39 +28,37 @@ enum torc_status admin_primaries_find(const struct admin_source *source,
         layout->primaries[0] = given;
     if (status != TORC_OK || layout->count <= ADMIN_FOLLOW_PRIMARIES_MAX)
         return status;
-    *error =
-        admin_text("the Redis Cluster has %zu primaries, and --follow takes up to %d. Stop the "
-                   "writers, and import without --follow",
-                   layout->count, ADMIN_FOLLOW_PRIMARIES_MAX);
-    return TORC_TOO_LARGE;
+    return ADMIN_FAIL_AS(
+        TORC_TOO_LARGE, error,
+        "the Redis Cluster has %zu primaries, and --follow takes up to %d. Stop the "
+        "writers, and import without --follow",
+        layout->count, ADMIN_FOLLOW_PRIMARIES_MAX);
 }
 
 bool admin_primaries_keep_slots(const struct admin_source_layout *layout, uint64_t checksum,
-                                struct admin_text *error)
+                                struct admin_error *error)
 {
     if (layout->checksum == checksum && !layout->is_migrating)
         return true;
-    *error = admin_text(
-        "%s",
+    return ADMIN_FAIL_INTO(
+        error, "%s",
         layout->is_migrating ? "a slot of the Redis Cluster is migrating"
         : layout->is_cluster
             ? "slots of the Redis Cluster have migrated since the import began"
             : "the import began with a Redis Cluster, and the server at this address is in none");
-    return false;
 }
 
 /* ---- The spools ---- */
 
-bool admin_primaries_name(struct admin_primaries *primaries, struct admin_text *error)
+bool admin_primaries_name(struct admin_primaries *primaries, struct admin_error *error)
 {
     TORC_ASSERT(primaries->layout.count <= ADMIN_FOLLOW_PRIMARIES_MAX);
     for (size_t i = 0; i < primaries->layout.count; i++) {
         const struct admin_source_peer *peer = &primaries->layout.primaries[i];
         primaries->servers[i] = *primaries->source;
-        if (!admin_source_move(&primaries->servers[i], peer->host, peer->port)) {
-            *error = admin_text("%s names a primary without a valid host", primaries->source->name);
-            return false;
-        }
+        if (!admin_source_move(&primaries->servers[i], peer->host, peer->port))
+            return ADMIN_FAIL_INTO(error, "%s names a primary without a valid host",
+                                   primaries->source->name);
     }
     return true;
 }
@@ -73,7 +70,7 @@ static struct admin_text dir_of(const struct admin_primaries *primaries, size_t 
                       : admin_text("%s/primary-%zu", primaries->dir, index + 1);
 }
 
-static bool spool_open(struct admin_primaries *primaries, size_t index, struct admin_text *error)
+static bool spool_open(struct admin_primaries *primaries, size_t index, struct admin_error *error)
 {
     const struct admin_text dir = dir_of(primaries, index);
     const struct admin_source_replica_config config = {.source = &primaries->servers[index],
@@ -84,7 +81,7 @@ static bool spool_open(struct admin_primaries *primaries, size_t index, struct a
     return admin_source_replica_open(&config, error, &primaries->replicas[index]) == TORC_OK;
 }
 
-bool admin_primaries_open(struct admin_primaries *primaries, struct admin_text *error)
+bool admin_primaries_open(struct admin_primaries *primaries, struct admin_error *error)
 {
     for (size_t i = 0; i < primaries->layout.count; i++) {
         if (!spool_open(primaries, i, error))
@@ -95,7 +92,7 @@ bool admin_primaries_open(struct admin_primaries *primaries, struct admin_text *
 
 void admin_primaries_close(struct admin_primaries *primaries, bool removes)
 {
-    struct admin_text error;
+    struct admin_error error;
     TORC_ASSERT(!removes || primaries->replicas[0] != NULL);
     for (size_t i = ADMIN_FOLLOW_PRIMARIES_MAX; i-- > 0;) {
         if (removes && primaries->replicas[i] == NULL &&
@@ -170,7 +167,7 @@ static struct admin_source_peer informant_choose(struct admin_primaries *primari
     return server_of(&state);
 }
 
-bool admin_primaries_watch(struct admin_primaries *primaries, struct admin_text *error)
+bool admin_primaries_watch(struct admin_primaries *primaries, struct admin_error *error)
 {
     struct admin_source_layout *layout = &primaries->layout;
     const struct admin_source_peer informant = informant_choose(primaries);

@@ -33,7 +33,7 @@ static bool look_take(struct admin_quiet *quiet, const struct admin_source *serv
     if (admin_source_link_open(server, -1 /* cancel_fd */, &quiet->error, &link) != TORC_OK)
         return false;
     const bool has_info = admin_source_ask(link, &reply, "INFO all") == TORC_OK ||
-                          ADMIN_FAIL_INTO(quiet->error.text, "%s", admin_source_link_error(link));
+                          ADMIN_FAIL_INTO(&quiet->error, "%s", admin_source_link_error(link).text);
     if (has_info) {
         const struct base_bytes info = reply.text;
         *look = (struct look){
@@ -62,16 +62,15 @@ static bool replica_await(struct admin_quiet *quiet, const struct admin_source *
             return false;
         if (look.is_writable)
             return ADMIN_FAIL_INTO(
-                quiet->error.text,
+                &quiet->error,
                 "the replica %s takes writes. Send it CONFIG SET replica-read-only yes",
                 replica->name);
         if (strcmp(look.position.id, goal->id) == 0 && look.position.offset >= goal->offset)
             return true;
     } while (admin_wait_next(&wait));
     return ADMIN_FAIL_INTO(
-        quiet->error.text,
-        "the replica %s lacks writes of its primary %s. Name that server instead", replica->name,
-        primary->name);
+        &quiet->error, "the replica %s lacks writes of its primary %s. Name that server instead",
+        replica->name, primary->name);
 }
 
 static bool primary_begin(struct admin_quiet *quiet, const struct admin_source *source,
@@ -85,24 +84,23 @@ static bool primary_begin(struct admin_quiet *quiet, const struct admin_source *
     for (; look.primary.port != 0; hops++) {
         if (hops == HOPS_MAX ||
             !admin_source_move(&primary->source, look.primary.host, look.primary.port))
-            return ADMIN_FAIL_INTO(quiet->error.text, "%s leads to no valid primary", source->name);
+            return ADMIN_FAIL_INTO(&quiet->error, "%s leads to no valid primary", source->name);
         if (look_take(quiet, &primary->source, &look))
             continue;
         if (hops > 0)
-            admin_text_add(&quiet->error,
-                           ". That is the primary of %s, and only a primary can confirm that no "
-                           "write is missing",
-                           source->name);
+            ADMIN_APPEND(quiet->error.text,
+                         ". That is the primary of %s, and only a primary can confirm that no "
+                         "write is missing",
+                         source->name);
         return false;
     }
     primary->audit.look = look.counts;
     if (hops > 1 && quiet->layout.is_cluster)
         return ADMIN_FAIL_INTO(
-            quiet->error.text,
-            "the Redis Cluster is failing over. Run this command again afterwards");
+            &quiet->error, "the Redis Cluster is failing over. Run this command again afterwards");
     return (hops == 1 || replica_await(quiet, source, &primary->source, &look.position)) &&
            (admin_source_topology_check(&primary->topology) ||
-            ADMIN_FAIL_INTO(quiet->error.text, "%s", primary->topology.error.text));
+            ADMIN_FAIL_INTO(&quiet->error, "%s", primary->topology.error.text));
 }
 
 bool admin_quiet_begin(struct admin_quiet *quiet, const struct admin_source *source)
@@ -141,11 +139,11 @@ bool admin_quiet_holds(struct admin_quiet *quiet)
             return false;
         quiet->is_written = true;
         if (look.primary.port != 0 || look.counts.server != primary->audit.look.server)
-            return ADMIN_FAIL_INTO(quiet->error.text,
+            return ADMIN_FAIL_INTO(&quiet->error,
                                    "%s has restarted or failed over since the snapshot",
                                    primary->source.name);
         if (admin_audit_judge(&primary->audit, &look.counts).has_changed)
-            return ADMIN_FAIL_INTO(quiet->error.text,
+            return ADMIN_FAIL_INTO(&quiet->error,
                                    "%s is still being written, so the snapshot lacks writes",
                                    primary->source.name);
         quiet->is_written = false;
@@ -159,14 +157,14 @@ bool admin_quiet_confirm(struct admin_quiet *quiet)
         struct quiet_primary *primary = &quiet->primaries[i];
         primary->topology.has_asked_sentinel = false; /* Its answer may be hours old. */
         if (!admin_source_topology_check(&primary->topology))
-            return ADMIN_FAIL_INTO(quiet->error.text, "%s", primary->topology.error.text);
+            return ADMIN_FAIL_INTO(&quiet->error, "%s", primary->topology.error.text);
         if (!quiet->layout.is_cluster)
             continue;
         if (admin_source_layout_get(&primary->source, &quiet->layout.primaries[i], &quiet->error,
                                     &quiet->seen) != TORC_OK)
             return false;
         if (!admin_source_layout_equal(&quiet->seen, &quiet->layout))
-            return ADMIN_FAIL_INTO(quiet->error.text,
+            return ADMIN_FAIL_INTO(&quiet->error,
                                    "slots of the Redis Cluster have moved since the snapshots");
     }
     const uint64_t passed_ms = admin_now_ms() - quiet->began_ms;

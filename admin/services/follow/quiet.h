@@ -9,6 +9,7 @@
 #ifndef TORC_ADMIN_SERVICES_FOLLOW_QUIET_H
 #define TORC_ADMIN_SERVICES_FOLLOW_QUIET_H
 
+#include "admin/cli/error.h"
 #include "admin/data/source/layout.h"
 
 struct admin_quiet { /* All zero at first. */
@@ -17,7 +18,7 @@ struct admin_quiet { /* All zero at first. */
     size_t count;
     uint64_t began_ms;
     bool is_written; /* The last failure is a write, and no trouble with a server. */
-    struct admin_text error;
+    struct admin_error error;
 };
 
 /* Takes the first look. Call it before the snapshot is requested. Close `quiet` in any case. */

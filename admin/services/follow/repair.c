@@ -89,7 +89,7 @@ static bool database_select(struct repair *repair, const struct key *key)
 {
     struct finish_primary *owner = key->owner;
     return admin_source_select(owner->link, repair->database, &owner->database) == TORC_OK ||
-           key_give_up(repair, key, admin_source_link_error(owner->link));
+           key_give_up(repair, key, admin_source_link_error(owner->link).text);
 }
 
 static struct admin_follow_command command_of(const struct key *key, const char *command)
@@ -167,7 +167,7 @@ static void theirs_compare(struct repair *repair, const struct round *round,
         else if (status == TORC_CONDITION && key->step == STEP_CONTENTS)
             key->step = STEP_FETCH; /* XINFO fails if its key has just expired. */
         else if (repair->code == 0)
-            (void)key_give_up(repair, key, admin_source_link_error(owner->link));
+            (void)key_give_up(repair, key, admin_source_link_error(owner->link).text);
         if (status != TORC_OK && status != TORC_DENIED && status != TORC_UNSUPPORTED &&
             status != TORC_CONDITION)
             return;
@@ -233,7 +233,7 @@ static bool replacement_write(struct repair *repair, const struct key *key,
     if (!database_select(repair, key))
         return false;
     if (admin_source_call(key->owner->link, dump.words, dump.count, &payload) != TORC_OK)
-        return key_give_up(repair, key, admin_source_link_error(key->owner->link));
+        return key_give_up(repair, key, admin_source_link_error(key->owner->link).text);
     const struct base_bytes restore[] = {
         base_bytes_text("RESTORE"),
         base_builder_bytes(&key->name),
@@ -316,10 +316,10 @@ static void page_fetch(struct repair *repair)
         }
         if (must_end(repair) || failures < (outcome == ADMIN_FOLLOW_AGAIN ? FAILURES_MAX : 1))
             continue;
-        admin_text_add(&site->trouble, ". %s",
-                       outcome == ADMIN_FOLLOW_AGAIN
-                           ? "Run this command again; --pause-writers also holds expiries back"
-                           : "Delete or exclude the key, or run the follower with --restart");
+        ADMIN_APPEND(site->trouble.text, ". %s",
+                     outcome == ADMIN_FOLLOW_AGAIN
+                         ? "Run this command again; --pause-writers also holds expiries back"
+                         : "Delete or exclude the key, or run the follower with --restart");
         (void)key_give_up(repair, round.keys[0], site->trouble.text);
     }
 }
@@ -375,7 +375,7 @@ static enum admin_follow_outcome our_keys_repair(void *context, const struct tor
 /* The walk has a link of its own, since a look may replace the primary's link. */
 static void primary_search(struct repair *repair, const struct finish_primary *primary)
 {
-    struct admin_text error;
+    struct admin_error error;
     struct admin_source_link *link = NULL;
     uint32_t selected = 0;
     if (admin_source_link_open(&primary->source, -1 /* cancel_fd */, &error, &link) != TORC_OK)
@@ -383,7 +383,7 @@ static void primary_search(struct repair *repair, const struct finish_primary *p
     else if ((admin_source_select(link, repair->database, &selected) != TORC_OK ||
               admin_source_keys_walk(link, their_key_repair, repair) != TORC_OK) &&
              !must_end(repair))
-        repair->code = admin_fail("%s. " CLOSED, admin_source_link_error(link));
+        repair->code = admin_fail("%s. " CLOSED, admin_source_link_error(link).text);
     admin_source_link_close(link);
 }
 

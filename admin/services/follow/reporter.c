@@ -31,7 +31,7 @@ struct sight {
     uint64_t snapshot_received, snapshot_size, spool_size;
     bool lacks_snapshot_size;
     bool catches_up;
-    struct admin_text trouble;
+    struct admin_error trouble;
     bool is_superseded; /* The trouble is that a replica of the source has become a primary. */
 };
 
@@ -43,7 +43,7 @@ struct admin_reporter {
 
     pthread_mutex_t mutex; /* For the next six fields. */
     struct admin_follow_progress progress;
-    struct admin_text trouble;
+    struct admin_error trouble;
     struct cluster_map next_map;
     bool has_next_map, stops;
     uint64_t reached_ms;
@@ -87,8 +87,8 @@ static void primary_look(struct admin_reporter *reporter, size_t index,
     sight->spool_size += source->spool_size;
     /* The receiver's own text advises a restart of the whole import. */
     if (sight->trouble.text[0] == '\0' && source->needs_snapshot && reporter->count > 1)
-        sight->trouble = admin_text("no server continues the stream of the primary %s",
-                                    admin_address(source->host, source->port).text);
+        ADMIN_FAIL_INTO(&sight->trouble, "no server continues the stream of the primary %s",
+                        admin_address(source->host, source->port).text);
     else if (sight->trouble.text[0] == '\0')
         sight->trouble = source->trouble;
     sight->catches_up &= has_snapshot && lag->catches_up && sight->trouble.text[0] == '\0';
@@ -119,8 +119,8 @@ static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
     }
     ret_sight->is_superseded = ret_sight->trouble.text[0] == '\0' && promoted.port != 0;
     if (ret_sight->is_superseded)
-        ret_sight->trouble = admin_text(ADMIN_SOURCE_PROMOTED ": %s",
-                                        admin_address(promoted.host, promoted.port).text);
+        ADMIN_FAIL_INTO(&ret_sight->trouble, ADMIN_SOURCE_PROMOTED ": %s",
+                        admin_address(promoted.host, promoted.port).text);
     reporter->reached_ms = ret_sight->reached_ms;
     if (reporter->has_next_map)
         cluster_map_copy(&reporter->map, &reporter->next_map);
@@ -290,7 +290,7 @@ void admin_reporter_tell(struct admin_reporter *reporter,
 {
     TORC_ASSERT(progress->phase != ADMIN_PHASE_RECEIVING);
     pthread_mutex_lock(&reporter->mutex);
-    reporter->trouble = admin_text("%s", progress->trouble != NULL ? progress->trouble : "");
+    ADMIN_FAIL_INTO(&reporter->trouble, "%s", progress->trouble != NULL ? progress->trouble : "");
     reporter->progress = *progress;
     reporter->progress.trouble = NULL;
     pthread_mutex_unlock(&reporter->mutex);

@@ -177,7 +177,7 @@ static enum torc_status source_receive(struct sample *sample, struct base_builde
         theirs_add(out, reply, 0 /* depth */);
     if (status == TORC_OK || status == TORC_UNSUPPORTED)
         return TORC_OK;
-    sample->site->trouble = admin_text("%s", admin_source_link_error(sample->link));
+    ADMIN_FAIL_INTO(&sample->site->trouble, "%s", admin_source_link_error(sample->link).text);
     return status == TORC_DENIED ? TORC_DENIED : TORC_IO;
 }
 
@@ -203,11 +203,11 @@ static enum torc_status difference_judge(struct sample *sample, const struct bas
     status = source_ask(sample, exists, 2, &sample->ours);
     if (status != TORC_OK || !base_word_is(first_text(&sample->ours), "1"))
         return status;
-    sample->site->trouble = admin_text("%.*s of the key \"%s\" in database %" PRIu32
-                                       " has another reply in the cluster than in the source",
-                                       (int)words[0].size, words[0].data,
-                                       admin_source_show(words[1]).text, sample->database);
-    return TORC_CONDITION;
+    return ADMIN_FAIL_AS(TORC_CONDITION, &sample->site->trouble,
+                         "%.*s of the key \"%s\" in database %" PRIu32
+                         " has another reply in the cluster than in the source",
+                         (int)words[0].size, words[0].data, admin_source_show(words[1]).text,
+                         sample->database);
 }
 
 static enum torc_status read_compare(struct sample *sample, const struct base_bytes *words,

@@ -21,12 +21,12 @@ static enum admin_follow_outcome outcome_of(struct admin_follow_site *site,
     if (status == TORC_OK)
         return ADMIN_FOLLOW_DONE;
     if (status == TORC_LOADING || status == TORC_CONDITION)
-        return ADMIN_FAIL_AS(ADMIN_FOLLOW_AGAIN, site->trouble.text,
+        return ADMIN_FAIL_AS(ADMIN_FOLLOW_AGAIN, &site->trouble,
                              "another command has changed the cluster's settings");
     site->limit = libtorc_reply_limit(reply);
     bool is_refused =
         status == TORC_INVALID || status == TORC_TOO_LARGE || status == TORC_UNSUPPORTED;
-    return ADMIN_FAIL_AS(is_refused ? ADMIN_FOLLOW_REFUSED : ADMIN_FOLLOW_AGAIN, site->trouble.text,
+    return ADMIN_FAIL_AS(is_refused ? ADMIN_FOLLOW_REFUSED : ADMIN_FOLLOW_AGAIN, &site->trouble,
                          "%s", text[0] != '\0' ? text : torc_status_text(status));
 }
 
@@ -54,11 +54,9 @@ static bool mark_change(struct admin_follow_site *site, const char *source, bool
                                          .settings_version = settings->version};
     const struct admin_outcome outcome =
         admin_settings_send(site->view, admin_change_loading(change));
-    if (outcome.status != TORC_OK) {
-        site->trouble = admin_text("%s", outcome.text);
-        return false;
-    }
-    site->trouble = admin_text("another command has changed the cluster's settings");
+    if (outcome.status != TORC_OK)
+        return ADMIN_FAIL_INTO(&site->trouble, "%s", outcome.why.text);
+    ADMIN_FAIL_INTO(&site->trouble, "another command has changed the cluster's settings");
     return begins ? settings->version == change.settings_version + 1
                   : !admin_follow_is_marked(site->view);
 }
@@ -82,7 +80,7 @@ static bool handle_open(struct admin_follow_site *site)
     if (site->torc == NULL)
         site->torc = admin_handle_open(&site->view->map, true /* is_loader */, TIMEOUT_MS);
     if (site->torc == NULL)
-        site->trouble = admin_text("the cluster cannot be reached");
+        ADMIN_FAIL_INTO(&site->trouble, "the cluster cannot be reached");
     return site->torc != NULL;
 }
 
@@ -129,7 +127,7 @@ enum admin_follow_outcome admin_follow_site_read(struct admin_follow_site *site)
     torc_reply_free(reply);
     if (!is_read)
         return ADMIN_FAIL_AS(
-            ADMIN_FOLLOW_STOPPED, site->trouble.text,
+            ADMIN_FOLLOW_STOPPED, &site->trouble,
             "a later version of torc-admin has begun this import; use that version");
     if (!is_absent)
         return ADMIN_FOLLOW_DONE;
@@ -255,11 +253,10 @@ bool admin_follow_site_count_rows(struct admin_follow_site *site, uint64_t *ret_
     for (uint32_t i = 1; i < view->map.group_count; i++) {
         const struct admin_replica_report *status =
             admin_view_shard(view, view->map.groups[i].id).leader;
-        if (status == NULL || !status->knows_keys) {
-            site->trouble = admin_text("shard %u has no leader that knows the number of its keys",
-                                       view->map.groups[i].id);
-            return false;
-        }
+        if (status == NULL || !status->knows_keys)
+            return ADMIN_FAIL_INTO(&site->trouble,
+                                   "shard %u has no leader that knows the number of its keys",
+                                   view->map.groups[i].id);
         count += status->keys;
     }
     *ret_count = count;
@@ -274,7 +271,7 @@ bool admin_follow_site_count_keys(struct admin_follow_site *site, uint64_t *ret_
         return false;
     enum torc_status status = libtorc_count_all_databases(site->torc, &options, ret_count);
     if (status != TORC_OK)
-        site->trouble =
-            admin_text("the cluster's keys cannot be counted: %s", torc_status_text(status));
+        ADMIN_FAIL_INTO(&site->trouble, "the cluster's keys cannot be counted: %s",
+                        torc_status_text(status));
     return status == TORC_OK;
 }

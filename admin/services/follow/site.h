@@ -6,6 +6,7 @@
 #ifndef TORC_ADMIN_SERVICES_FOLLOW_SITE_H
 #define TORC_ADMIN_SERVICES_FOLLOW_SITE_H
 
+#include "admin/cli/error.h"
 #include "admin/client/view.h"
 #include "admin/services/follow/position.h"
 #include "router/libtorc/value.h"
@@ -40,7 +41,7 @@ struct admin_follow_site {
     struct admin_follow_position position; /* As it was last read or written. */
     struct base_builder row;               /* Its bytes, which may be of an older format. */
     uint64_t swaps;                        /* The cluster's number of SWAPDBs at the last read. */
-    struct admin_text trouble;
+    struct admin_error trouble;
     enum libtorc_limit limit; /* The last command that was refused has failed at this limit. */
     bool needs_restart;       /* The trouble is of a spool, and only a new snapshot ends it. */
 };

@@ -47,7 +47,7 @@ void admin_follower_tell(struct follower *follower, enum admin_follow_phase phas
 static enum admin_follow_outcome note(struct follower *follower, enum admin_follow_outcome outcome,
                                       const char *trouble)
 {
-    follower->site.trouble = admin_text("%s", trouble);
+    ADMIN_FAIL_INTO(&follower->site.trouble, "%s", trouble);
     return outcome;
 }
 
@@ -156,13 +156,12 @@ static enum admin_follow_outcome resync(struct follower *follower, size_t index)
     if (admin_now_ms() - primary->resynced_ms > RESYNCS_CALM_MS)
         primary->resync_count = 0;
     primary->resynced_ms = admin_now_ms();
-    if (primary->resync_count == RESYNCS_MAX) {
-        follower->site.trouble = admin_text(
+    if (primary->resync_count == RESYNCS_MAX)
+        return ADMIN_FAIL_AS(
+            ADMIN_FOLLOW_STOPPED, &follower->site.trouble,
             "the slots of %s have needed %d new snapshots. Raise repl-backlog-size on all "
             "nodes, and run this command again",
             follower->source.servers[index].name, RESYNCS_MAX);
-        return ADMIN_FOLLOW_STOPPED;
-    }
     next.streams[index] =
         (struct admin_follow_stream){.stage = ADMIN_FOLLOW_CLAIMED,
                                      .spool_id = primary->spool.spool_id,
@@ -178,7 +177,7 @@ static enum admin_follow_outcome source_watch(struct follower *follower)
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_DONE;
     const uint64_t began_ms = admin_now_ms();
     if (!admin_primaries_watch(&follower->source, &site->trouble)) {
-        admin_text_add(&site->trouble, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        ADMIN_APPEND(site->trouble.text, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
         return ADMIN_FOLLOW_STOPPED;
     }
     bool one_continues = false;

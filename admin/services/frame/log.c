@@ -11,9 +11,9 @@ enum {
 
 void admin_service_log(enum base_log_level level, const char *event, const char *format, ...)
 {
-    char text[BASE_LOG_LINE_SIZE_MAX];
-    ADMIN_FORMAT(text, format);
-    base_log(level, event, "text=%s", admin_quoted(base_bytes_text(text), QUOTED_SIZE).text);
+    struct admin_text line;
+    ADMIN_FORMAT(line.text, format);
+    base_log(level, event, "text=%s", admin_quoted(base_bytes_text(line.text), QUOTED_SIZE).text);
 }
 
 bool admin_service_warning_is_due(uint64_t *last_ms)

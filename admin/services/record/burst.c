@@ -17,7 +17,7 @@ struct finished {
 };
 
 struct lane {
-    struct cut_failure failure;
+    struct admin_error failure;
     struct cut_scan scan;
     struct recorder_upload upload;
     bool has_ended;
@@ -36,7 +36,7 @@ struct recorder_burst {
     uint64_t point, until_us;
     struct task *tasks; /* The tasks of a node follow each other. */
     size_t task_count, task_capacity, next_task;
-    struct cut_failure failure;
+    struct admin_error failure;
     struct lane lanes[LANES];
 };
 
@@ -166,9 +166,9 @@ static bool image_begin(struct recorder_burst *burst, struct lane *lane)
 /* The lane gives up its node. The bytes of the unfinished image stay in the stream, where no point names them. */
 static void failure_take(struct recorder_burst *burst, struct lane *lane)
 {
-    (void)cut_fail(&burst->failure, "%s", lane->failure.text);
-    lane->has_ended = lane->failure.is_of_archive;
-    lane->failure = (struct cut_failure){.text = ""};
+    ADMIN_FAIL_INTO(admin_if_first(&burst->failure), "%s", lane->failure.text);
+    lane->has_ended = lane->failure.kind == RECORDER_OF_ARCHIVE;
+    lane->failure = (struct admin_error){};
     lane->task = NULL;
     lane->next_task = lane->end_task;
     cut_reader_turn_to(&lane->scan.reader, burst->views.cut, 0 /* node */);

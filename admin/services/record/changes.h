@@ -14,7 +14,7 @@ struct recorder_try { /* All is borrowed. */
     const struct admin_history_state *before;
     uint64_t number;     /* That of the new point. */
     uint64_t next_group; /* See recorder_gaps_begin. */
-    struct cut_failure *failure;
+    struct admin_error *failure;
 };
 
 struct recorder_changes *recorder_changes_new(const struct recorder_try *try);

@@ -42,15 +42,17 @@ static void settings_follow(struct recorder_claim *claim, struct recorder_contex
 
 /* Returns false, and says why, if the archive can never have points of this cluster. */
 static bool cluster_fits(const struct cluster_map *map, const struct admin_history_head *head,
-                         struct cut_failure *failure)
+                         struct admin_error *failure)
 {
     if (head->number != 0 && (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) != 0 ||
                               head->vnode_bits != map->vnode_bits))
-        (void)cut_fail(failure, "the archive has the history of another cluster. Give each "
-                                "cluster an archive of its own");
+        ADMIN_FAIL_INTO(admin_if_first(failure),
+                        "the archive has the history of another cluster. Give each "
+                        "cluster an archive of its own");
     else if (admin_history_recoveries(head->recovery) > map->recovery.ended)
-        (void)cut_fail(failure, "the archive has points from after a recovery that these nodes "
-                                "have missed. Name the nodes of the recovered cluster");
+        ADMIN_FAIL_INTO(admin_if_first(failure),
+                        "the archive has points from after a recovery that these nodes "
+                        "have missed. Name the nodes of the recovered cluster");
     return failure->text[0] == '\0';
 }
 
@@ -58,12 +60,6 @@ static enum admin_step end_with(struct recorder_context *context, enum admin_rec
 {
     context->status.end = end;
     return ADMIN_FAILED;
-}
-
-static enum admin_step wait_for(struct cut_failure *failure, const char *reason)
-{
-    (void)cut_fail(failure, "%s", reason);
-    return ADMIN_WAITS;
 }
 
 /* `history stop` raises the version of the settings, and so does the beginning of a history that this map lacks. */
@@ -92,28 +88,30 @@ static bool may_have_lost(const struct recorder_claim *claim, const struct clust
 }
 
 static enum admin_step history_begin(struct recorder_claim *claim, struct recorder_context *context,
-                                     bool is_lost, struct cut_failure *failure)
+                                     bool is_lost, struct admin_error *failure)
 {
     const struct cluster_map *map = context->client.map;
     const struct admin_recorder_config *config = &context->config;
     if (!is_lost && (claim->stop_version != 0 || !config->may_begin)) {
-        (void)cut_fail(failure, "the history was stopped");
+        ADMIN_FAIL_INTO(admin_if_first(failure), "the history was stopped");
         return end_with(context, ADMIN_RECORDER_STOPPED);
     }
     if (map->recovery.begun != map->recovery.ended)
-        return wait_for(failure, "a recovery has not ended");
+        return ADMIN_FAIL_AS(ADMIN_WAITS, admin_if_first(failure), "a recovery has not ended");
     if (cluster_map_is_loading(map) && !config->is_for_switch)
-        return wait_for(failure, "the history begins when the cluster is open to clients. It is a "
-                                 "standby, or a restore or an import has not ended");
+        return ADMIN_FAIL_AS(ADMIN_WAITS, admin_if_first(failure),
+                             "the history begins when the cluster is open to clients. It is a "
+                             "standby, or a restore or an import has not ended");
     /* The history may begin and be stopped before this recorder sees another map. */
     stop_expect(claim, map);
     history_set(context, claim->history, config->archive);
-    return wait_for(failure, "the cluster map does not have the history yet");
+    return ADMIN_FAIL_AS(ADMIN_WAITS, admin_if_first(failure),
+                         "the cluster map does not have the history yet");
 }
 
 enum admin_step recorder_claim_check(struct recorder_claim *claim, struct recorder_context *context,
                                      const struct admin_history_head *head,
-                                     struct cut_failure *failure)
+                                     struct admin_error *failure)
 {
     const struct cluster_map *map = context->client.map;
     const struct cluster_map_settings *settings = &map->settings;
@@ -124,16 +122,17 @@ enum admin_step recorder_claim_check(struct recorder_claim *claim, struct record
     if (history == 0)
         return history_begin(claim, context, is_lost, failure);
     if (history != claim->history && context->status.has_history && !is_lost) {
-        (void)cut_fail(failure, "the history was stopped, and another one has begun");
+        ADMIN_FAIL_INTO(admin_if_first(failure),
+                        "the history was stopped, and another one has begun");
         return end_with(context, ADMIN_RECORDER_STOPPED);
     }
     /* With the same name, an earlier recorder has begun the history, and has ended before its first point. */
     if (history != claim->history && history != head->history &&
         strcmp(settings->archive, context->config.archive) != 0) {
-        (void)cut_fail(failure,
-                       "the cluster has a history in another archive, %s. Name that archive, or "
-                       "end that history with %s",
-                       settings->archive, ADMIN_COMMAND("history stop"));
+        ADMIN_FAIL_INTO(admin_if_first(failure),
+                        "the cluster has a history in another archive, %s. Name that archive, or "
+                        "end that history with %s",
+                        settings->archive, ADMIN_COMMAND("history stop"));
         return end_with(context, ADMIN_RECORDER_REFUSED);
     }
     claim->history = history;
@@ -143,7 +142,8 @@ enum admin_step recorder_claim_check(struct recorder_claim *claim, struct record
     if (!cluster_map_is_loading(map) && !context->config.is_for_switch)
         settings_follow(claim, context);
     if (cluster_map_is_loading(map) && !node_mark_allows_holds(settings->mark))
-        return wait_for(failure, "a restore or an import has not ended. The next point will have "
-                                 "all its keys");
+        return ADMIN_FAIL_AS(ADMIN_WAITS, admin_if_first(failure),
+                             "a restore or an import has not ended. The next point will have "
+                             "all its keys");
     return ADMIN_DONE;
 }

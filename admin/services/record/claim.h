@@ -23,6 +23,6 @@ struct recorder_claim recorder_claim_of(const struct cluster_map *map, uint64_t 
  * recorder's end. Unless it is done, `failure` says why. */
 enum admin_step recorder_claim_check(struct recorder_claim *claim, struct recorder_context *context,
                                      const struct admin_history_head *head,
-                                     struct cut_failure *failure);
+                                     struct admin_error *failure);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_CLAIM_H */

@@ -47,9 +47,10 @@ static int record(struct recorder_order *order, const struct admin_target_option
     int code = admin_target_find(where, &view.target);
     if (code != 0)
         return code;
-    order->objects = admin_objects_open(order->location, true /* may_create */, admin_why);
+    struct admin_error failure;
+    order->objects = admin_objects_open(order->location, true /* may_create */, &failure);
     if (order->objects == NULL)
-        return admin_refuse("%s", admin_why);
+        return admin_refuse("%s", failure.text);
     code = admin_service_begin(&service);
     if (code == 0) {
         admin_service_ready();
@@ -171,14 +172,15 @@ int admin_history_record_main(int argc, char **argv)
 int admin_history_record_once(struct admin_view *view, const char *archive,
                               struct admin_history_head *ret_head)
 {
+    struct admin_error failure;
     const struct recorder_order order = {
-        .objects = admin_objects_open(archive, true /* may_create */, admin_why),
+        .objects = admin_objects_open(archive, true /* may_create */, &failure),
         .location = archive,
         .interval_ms = ADMIN_CUT_INTERVAL_MS,
         .journal_size = JOURNAL_SIZE,
         .ret_single = ret_head};
     if (order.objects == NULL)
-        return admin_fail("%s", admin_why);
+        return admin_fail("%s", failure.text);
     int code = recorder_service_run(&order, &view->map);
     admin_objects_close(order.objects);
     admin_view_refresh(view);

@@ -4,7 +4,7 @@
 
 enum admin_step recorder_commit_store(struct recorder_commit *commit,
                                       struct recorder_context *context, uint64_t number,
-                                      struct cut_failure *failure)
+                                      struct admin_error *failure)
 {
     struct base_bytes bytes = base_builder_bytes(&commit->bytes);
     TORC_ASSERT(bytes.size > 0);
@@ -29,7 +29,8 @@ enum admin_step recorder_commit_store(struct recorder_commit *commit,
     } else if (job->kind == ADMIN_RECORD_GET &&
                !base_bytes_equal(base_builder_bytes(&job->bytes), bytes)) {
         context->status.end = ADMIN_RECORDER_OVERTAKEN;
-        step = cut_fail(failure, "another recorder writes to this archive");
+        step = ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
+                             "another recorder writes to this archive");
     }
     recorder_job_drop(context, last);
     return step;

@@ -18,6 +18,6 @@ struct recorder_commit { /* Give `bytes` its allocator, and set all else to zero
  * recorder is overtaken. */
 enum admin_step recorder_commit_store(struct recorder_commit *commit,
                                       struct recorder_context *context, uint64_t number,
-                                      struct cut_failure *failure);
+                                      struct admin_error *failure);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_COMMIT_H */

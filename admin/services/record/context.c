@@ -6,11 +6,11 @@
 void recorder_note(const struct recorder_context *context, const char *event, bool is_warning,
                    const char *format, ...)
 {
-    char text[2 * ADMIN_RECORDER_TEXT_SIZE];
+    struct admin_text note;
     if (context->config.note == NULL)
         return;
-    ADMIN_FORMAT(text, format);
-    context->config.note(context->config.context, event, is_warning, text);
+    ADMIN_FORMAT(note.text, format);
+    context->config.note(context->config.context, event, is_warning, note.text);
 }
 
 /* ---- The archive ---- */
@@ -24,7 +24,7 @@ void admin_record_job_run(struct admin_record_job *job, struct admin_objects *ob
                   : job->kind == ADMIN_RECORD_GET ? admin_objects_get(objects, name, &job->bytes)
                                                   : admin_objects_delete(objects, name);
     if (job->status != ADMIN_OBJECTS_OK)
-        memcpy(job->failure, objects->failure, sizeof(job->failure));
+        job->failure = objects->failure;
 }
 
 struct recorder_job *recorder_job_begin(struct recorder_context *context,
@@ -85,11 +85,12 @@ void recorder_jobs_free(struct recorder_context *context)
     }
 }
 
-enum admin_step recorder_job_fail(const struct recorder_job *job, struct cut_failure *failure)
+enum admin_step recorder_job_fail(const struct recorder_job *job, struct admin_error *failure)
 {
     TORC_ASSERT(job->is_done);
     TORC_ASSERT(job->job.status != ADMIN_OBJECTS_OK);
-    failure->is_of_archive |= failure->text[0] == '\0';
-    return cut_fail(failure, "%s",
-                    job->job.failure[0] != '\0' ? job->job.failure : "the archive has failed");
+    admin_fail_with(admin_if_first(failure), RECORDER_OF_ARCHIVE, "%s",
+                    job->job.failure.text[0] != '\0' ? job->job.failure.text
+                                                     : "the archive has failed");
+    return ADMIN_FAILED;
 }

@@ -38,7 +38,9 @@ void recorder_job_return(struct recorder_context *context, struct recorder_job *
 /* Frees the job as soon as it is done. If that is later, the object of a PUT is deleted again. NULL is a no-op. */
 void recorder_job_drop(struct recorder_context *context, struct recorder_job *job);
 void recorder_jobs_free(struct recorder_context *context);
-/* Takes the job's failure. */
-enum admin_step recorder_job_fail(const struct recorder_job *job, struct cut_failure *failure);
+/* The kind of a failure that the archive has caused. All others have the kind 0. */
+enum { RECORDER_OF_ARCHIVE = 1 };
+/* Takes the job's failure, unless there is an earlier one. */
+enum admin_step recorder_job_fail(const struct recorder_job *job, struct admin_error *failure);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_CONTEXT_H */

@@ -39,7 +39,7 @@ void recorder_damage_inherit(struct recorder_damage *damage)
 {
     TORC_ASSERT(!damage->is_healing);
     damage->is_healing = true;
-    snprintf(damage->cause, sizeof(damage->cause), "the archive's newest point cannot be read");
+    damage->cause = admin_text("the archive's newest point cannot be read");
 }
 
 static void healing_begin(struct recorder_damage *damage, const char *cause)
@@ -47,7 +47,7 @@ static void healing_begin(struct recorder_damage *damage, const char *cause)
     if (damage->is_healing)
         return;
     damage->is_healing = true;
-    snprintf(damage->cause, sizeof(damage->cause), "%s", cause);
+    damage->cause = admin_text("%s", cause);
     recorder_note(damage->context, "history_archive_damaged", true,
                   "%s. The recorder takes new images of the vnodes that need this object", cause);
 }
@@ -114,12 +114,12 @@ void recorder_damage_take(struct recorder_damage *damage, const struct admin_his
             healing_begin(damage, finding->text);
         break;
     case ADMIN_FOUND_UNREADABLE:
-        snprintf(damage->refusal, sizeof(damage->refusal), "%s", finding->text);
+        damage->refusal = admin_text("%s", finding->text);
         recorder_note(damage->context, "history_not_verified", true,
                       "the archive cannot be read back: %s", finding->text);
         break;
     case ADMIN_FOUND_READABLE:
-        damage->refusal[0] = '\0';
+        damage->refusal.text[0] = '\0';
         break;
     case ADMIN_FOUND_NEWEST:
     case ADMIN_FOUND_ALL:
@@ -153,7 +153,7 @@ void recorder_damage_report(const struct recorder_damage *damage, struct admin_t
 {
     TORC_ASSERT(damage->is_healing || damage->harmed_count == 0);
     report->is_damaged = damage->is_healing;
-    report->is_unreadable = damage->refusal[0] != '\0';
+    report->is_unreadable = damage->refusal.text[0] != '\0';
     report->vnodes_missing += damage->harmed_count;
     /* The round over the newest point may have found damage that the last round over all has not counted. */
     report->damaged_objects =
@@ -168,5 +168,5 @@ void recorder_damage_report(const struct recorder_damage *damage, struct admin_t
     if (damage->is_healing)
         report->point = report->point_ms = report->oldest_ms = 0;
     if (report->trouble[0] == '\0')
-        report->trouble = damage->is_healing ? damage->cause : damage->refusal;
+        report->trouble = damage->is_healing ? damage->cause.text : damage->refusal.text;
 }

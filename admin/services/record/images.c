@@ -46,8 +46,7 @@ void recorder_images_read(struct recorder_images *images)
     if (is_new_failure)
         recorder_note(context, "history_images_failed", true, "some images will be read again: %s",
                       failure);
-    images->failure = (struct cut_failure){.text = ""};
-    (void)cut_fail(&images->failure, "%s", failure);
+    ADMIN_FAIL_INTO(&images->failure, "%s", failure);
 }
 
 static void debt_add(struct recorder_images *images, const struct admin_history_state *before,

@@ -18,7 +18,7 @@ struct recorder_images { /* Set `context`, `damage` and `owed_ms`, and all else 
     bool has_read;
     uint64_t rest_until_us;
     uint64_t last_gap;          /* That of the point before. */
-    struct cut_failure failure; /* That of the last burst. */
+    struct admin_error failure; /* That of the last burst. */
 };
 
 void recorder_images_fini(struct recorder_images *images);

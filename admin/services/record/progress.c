@@ -17,22 +17,23 @@ static bool is_in_trouble(const struct recorder_progress *progress)
            progress->context->client.now_us - progress->failing_us >= TROUBLE_US;
 }
 
-void recorder_progress_failed(struct recorder_progress *progress, const struct cut_failure *failure,
+void recorder_progress_failed(struct recorder_progress *progress, const struct admin_error *failure,
                               uint64_t began_us)
 {
     struct recorder_context *context = progress->context;
-    memcpy(context->status.failure, failure->text, sizeof(failure->text));
+    context->status.failure = *failure;
     context->status.failed_tries++;
-    context->status.archive_failures += failure->is_of_archive;
-    progress->is_of_archive = failure->is_of_archive;
+    progress->is_of_archive = failure->kind == RECORDER_OF_ARCHIVE;
+    context->status.archive_failures += progress->is_of_archive;
     progress->failing_us = base_earlier(progress->failing_us, began_us);
-    uint64_t pause_us = strcmp(progress->warned, failure->text) == 0 ? WARN_US_MAX : WARN_US_MIN;
+    uint64_t pause_us =
+        strcmp(progress->warned.text, failure->text) == 0 ? WARN_US_MAX : WARN_US_MIN;
     if (!is_in_trouble(progress) || context->status.end != ADMIN_RECORDER_RUNS ||
         (progress->warned_us != 0 && context->client.now_us - progress->warned_us < pause_us))
         return;
     progress->warned_us = context->client.now_us;
     progress->report_at_us = 0;
-    memcpy(progress->warned, failure->text, sizeof(failure->text));
+    progress->warned = *failure;
     recorder_note(context, "history_waits", true, "no point for %" PRIu64 " s: %s",
                   (context->client.now_us - progress->failing_us) / 1000000, failure->text);
 }
@@ -73,10 +74,10 @@ const char *recorder_progress_cause(struct recorder_progress *progress,
         [RECORDER_STORES] = "the recorder was waiting for the archive"};
     uint64_t step_ms = before->number == 0 ? 0 : head->time_ms - before->time_ms;
     enum recorder_delay delay = recorder_delays_longest(&progress->delays, step_ms);
-    snprintf(progress->cause, sizeof(progress->cause), "%s",
-             !admin_history_is_pause(step_ms, before->interval_ms) ? ""
-             : delay == RECORDER_FAILS ? progress->context->status.failure
-                                       : causes[delay]);
+    ADMIN_STORE(progress->cause, "%s",
+                !admin_history_is_pause(step_ms, before->interval_ms) ? ""
+                : delay == RECORDER_FAILS ? progress->context->status.failure.text
+                                          : causes[delay]);
     return progress->cause;
 }
 
@@ -93,7 +94,7 @@ static void pause_tell(struct recorder_progress *progress, const struct admin_hi
                       head->number,
                       is_gap ? (head->time_ms - before->time_ms) / 1000
                              : (context->client.now_us - progress->failing_us) / 1000000,
-                      is_gap ? progress->cause : context->status.failure);
+                      is_gap ? progress->cause : context->status.failure.text);
 }
 
 void recorder_progress_recorded(struct recorder_progress *progress,
@@ -112,7 +113,7 @@ void recorder_progress_recorded(struct recorder_progress *progress,
         gaps->before->head.last_complete == 0)
         progress->oldest_ms = head->time_ms;
     context->status.points++;
-    context->status.failure[0] = '\0';
+    context->status.failure.text[0] = '\0';
     progress->failing_us = BASE_NEVER;
     progress->warned_us = progress->report_at_us = 0;
 }
@@ -132,7 +133,7 @@ static const char *trouble_of(const struct recorder_progress *progress,
                               const struct recorder_images *images)
 {
     if (is_in_trouble(progress))
-        return progress->context->status.failure;
+        return progress->context->status.failure.text;
     if (progress->has_lasting_gaps)
         return progress->gap_reason;
     return head->vnodes_missing > 0 || progress->damage->is_healing ? images->failure.text : "";

@@ -5,6 +5,7 @@
 #ifndef TORC_ADMIN_SERVICES_RECORD_PROGRESS_H
 #define TORC_ADMIN_SERVICES_RECORD_PROGRESS_H
 
+#include "admin/data/points/settings.h"
 #include "admin/services/record/delays.h"
 #include "admin/services/record/gaps.h"
 #include "admin/services/record/images.h"
@@ -15,9 +16,10 @@ struct recorder_progress { /* Set `context`, `damage` and `failing_us`, and all 
     uint64_t failing_us; /* All tries have failed since then. BASE_NEVER: the last one has not. */
     bool is_of_archive;
     struct recorder_delays delays;
-    char cause[ADMIN_RECORDER_TEXT_SIZE]; /* That of the gap before the last point that was made. */
-    uint64_t warned_us;                   /* When the operator was last told of that. 0: not yet. */
-    char warned[ADMIN_RECORDER_TEXT_SIZE];
+    /* That of the gap before the last point that was made, cut to what a point stores. */
+    char cause[ADMIN_HISTORY_CAUSE_SIZE];
+    uint64_t warned_us; /* When the operator was last told of that. 0: not yet. */
+    struct admin_error warned;
     uint64_t report_at_us;
     uint64_t oldest_ms, keep_ms;
     /* Set by the recorder: what a try does that takes long. NULL: none does. */
@@ -29,7 +31,7 @@ struct recorder_progress { /* Set `context`, `damage` and `failing_us`, and all 
 };
 
 /* The try has begun at `began_us`. A store may take long to give up, and that time counts as trouble too. */
-void recorder_progress_failed(struct recorder_progress *progress, const struct cut_failure *failure,
+void recorder_progress_failed(struct recorder_progress *progress, const struct admin_error *failure,
                               uint64_t began_us);
 /* Call it when a point is made. Returns why a gap lies between `before` and that point, or "" if none does. */
 const char *recorder_progress_cause(struct recorder_progress *progress,

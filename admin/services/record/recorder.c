@@ -50,7 +50,7 @@ struct admin_recorder {
     /* The try: */
     uint64_t cut, time_ms;
     bool skips_budget;
-    struct cut_failure failure;
+    struct admin_error failure;
     struct recorder_changes *changes;
     struct admin_history_state after;
     struct recorder_gaps gaps;
@@ -78,7 +78,8 @@ static const struct admin_history_head *last_head(const struct admin_recorder *r
 
 static void retry_later(struct admin_recorder *recorder)
 {
-    uint64_t most_us = recorder->failure.is_of_archive ? ARCHIVE_RETRY_US_MAX : RETRY_US_MAX;
+    uint64_t most_us =
+        recorder->failure.kind == RECORDER_OF_ARCHIVE ? ARCHIVE_RETRY_US_MAX : RETRY_US_MAX;
     recorder->retry_us = base_earlier(2 * recorder->retry_us + RETRY_US_MIN, most_us);
     recorder->retry_at_us = recorder->context.client.now_us + recorder->retry_us;
 }
@@ -96,7 +97,7 @@ static void failure_tell(struct admin_recorder *recorder)
     recorder_progress_failed(&recorder->progress, &recorder->failure,
                              has_cut ? recorder->snapshot.views.taken_us
                                      : recorder->context.client.now_us);
-    recorder->failure = (struct cut_failure){.text = ""};
+    recorder->failure = (struct admin_error){};
 }
 
 /* The next point covers more. */
@@ -109,7 +110,7 @@ static enum stage try_drop(struct admin_recorder *recorder)
     admin_budget_hurry(&recorder->budget);
     if (recorder->stage == READS)
         recorder_delays_dropped(&recorder->progress.delays);
-    if (recorder->failure.is_of_archive || recorder->skips_budget)
+    if (recorder->failure.kind == RECORDER_OF_ARCHIVE || recorder->skips_budget)
         retry_later(recorder);
     failure_tell(recorder);
     return RESTS;
@@ -183,8 +184,9 @@ static enum stage look(struct admin_recorder *recorder)
     if (map_admits(recorder))
         return RESTS;
     /* While a shard has no leader, the map may be old, and the missing leader is the better reason. */
-    if (result->outcome != ADMIN_CUT_TAKEN && recorder->context.status.end == ADMIN_RECORDER_RUNS)
-        snprintf(recorder->failure.text, sizeof(recorder->failure.text), "%s", result->failure);
+    if (result->failure.kind != ADMIN_CUT_TAKEN &&
+        recorder->context.status.end == ADMIN_RECORDER_RUNS)
+        ADMIN_STORE(recorder->failure.text, "%s", result->failure.text);
     failure_tell(recorder);
     return RESTS;
 }
@@ -196,13 +198,13 @@ static enum stage cut(struct admin_recorder *recorder)
     if (instant_waits(recorder))
         return CUTS;
     if (!recorder->skips_budget)
-        admin_budget_end(&recorder->budget, result->outcome, result->paused_us);
-    if (result->outcome == ADMIN_CUT_TAKEN) {
+        admin_budget_end(&recorder->budget, result->failure.kind, result->paused_us);
+    if (result->failure.kind == ADMIN_CUT_TAKEN) {
         admin_instant_hand_over(recorder->instant);
         cut_snapshot_begin(&recorder->snapshot, recorder->cut, result);
     }
-    if (!map_admits(recorder) || result->outcome != ADMIN_CUT_TAKEN) {
-        (void)cut_fail(&recorder->failure, "%s", result->failure);
+    if (!map_admits(recorder) || result->failure.kind != ADMIN_CUT_TAKEN) {
+        ADMIN_FAIL_INTO(admin_if_first(&recorder->failure), "%s", result->failure.text);
         return try_drop(recorder);
     }
     recorder_delays_cut(&recorder->progress.delays);
@@ -476,7 +478,7 @@ void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_e
         return;
     if (envelope->type == WIRE_TYPE_DENIED) {
         context->status.end = ADMIN_RECORDER_REFUSED;
-        snprintf(context->status.failure, sizeof(context->status.failure), "%s", answer.text);
+        ADMIN_FAIL_INTO(&context->status.failure, "%s", answer.text);
     } else if (envelope->type == WIRE_TYPE_ACCESS) {
         recorder_users_take(&recorder->users, envelope->payload);
     } else if (!cut_readers_receive(&context->client, envelope, body)) {
@@ -529,7 +531,7 @@ void admin_recorder_saw_point(struct admin_recorder *recorder, uint64_t number)
     if (status->end != ADMIN_RECORDER_RUNS || number <= recorder->newest + 1)
         return;
     status->end = ADMIN_RECORDER_OVERTAKEN;
-    snprintf(status->failure, sizeof(status->failure), "another recorder writes to this archive");
+    ADMIN_FAIL_INTO(&status->failure, "another recorder writes to this archive");
 }
 
 struct admin_history_written admin_recorder_written(const struct admin_recorder *recorder,

@@ -14,10 +14,7 @@
 #include "admin/data/points/point.h"
 #include "admin/data/objects/objects.h"
 
-enum {
-    ADMIN_RECORDER_TEXT_SIZE = CUT_FAILURE_SIZE,
-    ADMIN_RECORDER_ROUND_MS_MAX = 24 * 3600 * 1000
-};
+enum { ADMIN_RECORDER_ROUND_MS_MAX = 24 * 3600 * 1000 };
 
 /* A call of admin/data/objects/objects.h. The driver may run jobs side by side, and finish them in any order. */
 struct admin_record_job {
@@ -31,7 +28,7 @@ struct admin_record_job {
     struct base_builder bytes;
     /* admin_record_job_run sets these. */
     enum admin_objects_status status;
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    struct admin_error failure;
 };
 
 /* Makes the call. Any thread may do that, if the recorder's allocator allows it. */
@@ -86,9 +83,9 @@ enum admin_recorder_end {
 
 struct admin_recorder_status {
     enum admin_recorder_end end;
-    char failure[ADMIN_RECORDER_TEXT_SIZE]; /* Why the last try has failed. "": it has not. */
-    bool has_history;   /* The recorder has seen its history in the cluster map. */
-    bool is_superseded; /* A standby of that history was promoted. */
+    struct admin_error failure; /* Why the last try has failed. "": it has not. */
+    bool has_history;           /* The recorder has seen its history in the cluster map. */
+    bool is_superseded;         /* A standby of that history was promoted. */
     uint64_t points, failed_tries, images;
     uint64_t archive_failures; /* The failed tries that the archive has caused. */
     /* The gaps of single vnodes, apart from those of a history's first point, and the gaps from a wrong checksum. */

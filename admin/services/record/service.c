@@ -45,7 +45,7 @@ struct service {
     uint64_t newest;
     struct admin_history_retention retention;
     bool has_seen_history, has_single_point;
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    struct admin_error failure;
     /* Only while a recorder runs: */
     struct admin_recorder *recorder;
     struct recorder_workers *workers;
@@ -132,7 +132,8 @@ static int damage_accept(struct service *service, uint64_t oldest)
     if (status == TORC_OK && head.recovery >= service->last_head.recovery)
         service->last_head = head;
     admin_service_log(BASE_LOG_WARN, "history_archive_damaged",
-                      "%s. The history continues with new images of all vnodes", service->failure);
+                      "%s. The history continues with new images of all vnodes",
+                      service->failure.text);
     admin_history_state_fini(&service->state);
     return 0;
 }
@@ -149,7 +150,7 @@ static int archive_try(struct service *service)
         if (admin_objects_probe(objects,
                                 admin_text("probe-%016" PRIx64, base_entropy_number()).text) !=
             ADMIN_OBJECTS_OK) {
-            memcpy(service->failure, objects->failure, sizeof(service->failure));
+            service->failure = objects->failure;
             return GOES_ON;
         }
     }
@@ -161,9 +162,9 @@ static int archive_try(struct service *service)
         status = admin_history_read_state(service->reader, span.newest, &service->state);
     if (status == TORC_OK)
         return 0;
-    ADMIN_STORE(service->failure, "%s", admin_history_reader_failure(service->reader));
+    ADMIN_FAIL_INTO(&service->failure, "%s", admin_history_reader_failure(service->reader));
     if (status == TORC_NEWER)
-        return admin_fail("%s", service->failure);
+        return admin_fail("%s", service->failure.text);
     return span.newest != 0 && (status == TORC_DAMAGED || status == TORC_NOT_FOUND)
                ? damage_accept(service, span.kept.floor)
                : GOES_ON;
@@ -173,7 +174,7 @@ static void trouble_report(struct service *service)
 {
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_RECORDER,
                                              .phase = "waiting for the archive",
-                                             .trouble = service->failure,
+                                             .trouble = service->failure.text,
                                              .interval_ms = service->order->interval_ms};
     if (service->order->ret_single == NULL &&
         strcmp(service->map.settings.archive, service->name) == 0)
@@ -190,7 +191,7 @@ static int archive_read(struct service *service)
             return code;
         if (!must_end(service) && admin_service_warning_is_due(&warned_ms))
             admin_service_log(BASE_LOG_WARN, "history_waits", "waiting for the archive: %s",
-                              service->failure);
+                              service->failure.text);
         trouble_report(service);
         failures_limit(service, ++failures);
     }
@@ -273,11 +274,9 @@ static void on_note(void *context, const char *event, bool is_warning, const cha
 {
     enum base_log_level level = is_warning ? BASE_LOG_WARN : BASE_LOG_INFO;
     const struct service *service = context;
-    char refusal[ADMIN_SAID_SIZE] = "";
-    if (is_warning)
-        admin_lines_add_refusal(service->lines, refusal, sizeof(refusal));
     if (is_warning || service->order->ret_single == NULL)
-        admin_service_log(level, event, "%s%s", text, refusal);
+        admin_service_log(level, event, "%s%s", text,
+                          is_warning ? admin_lines_refusal(service->lines).text : "");
 }
 
 static int64_t suspended_ms(void)
@@ -352,7 +351,7 @@ static struct admin_recorder_status recorder_run(struct service *service)
     service->workers = recorder_workers_new(service->order->objects, service->lines);
     if (service->workers == NULL)
         return (struct admin_recorder_status){.end = ADMIN_RECORDER_REFUSED,
-                                              .failure = "the system has no thread to spare"};
+                                              .failure.text = "the system has no thread to spare"};
     struct admin_recorder *recorder = service->recorder = recorder_make(service);
     recorder_drive(service);
     admin_recorder_leave(recorder);
@@ -390,15 +389,15 @@ static int serve(struct service *service)
         if (!is_single)
             retention_warn(service);
         struct admin_recorder_status status = recorder_run(service);
-        memcpy(service->failure, status.failure, sizeof(status.failure));
+        service->failure = status.failure;
         if (service->has_single_point)
             return 0;
         if (status.end == ADMIN_RECORDER_REFUSED ||
             (status.end == ADMIN_RECORDER_STOPPED && is_single))
-            return admin_fail("%s", status.failure);
+            return admin_fail("%s", status.failure.text);
         if (status.end == ADMIN_RECORDER_STOPPED) {
             admin_service_log(BASE_LOG_INFO, "history_stopped", "%s; the archive stays as it is",
-                              status.failure);
+                              status.failure.text);
             return 0;
         }
         if (status.end == ADMIN_RECORDER_OVERTAKEN && !is_single)
@@ -406,8 +405,9 @@ static int serve(struct service *service)
     }
     if (is_single)
         return admin_fail("no point was recorded into %s: %s", service->name,
-                          service->failure[0] != '\0' ? service->failure
-                                                      : "the try has not ended within a minute");
+                          service->failure.text[0] != '\0'
+                              ? service->failure.text
+                              : "the try has not ended within a minute");
     return 0;
 }
 

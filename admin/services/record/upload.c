@@ -58,7 +58,7 @@ struct cut_taker recorder_upload_taker(struct recorder_upload *upload)
 
 /* ADMIN_GOES_ON: the packer holds at most `keep_size` bytes. */
 static enum admin_step store(struct recorder_upload *upload, size_t keep_size,
-                             struct cut_failure *failure)
+                             struct admin_error *failure)
 {
     TORC_ASSERT(upload->job_count <= upload->jobs_max);
     TORC_ASSERT(upload->job_count <= upload->packer.objects.count);
@@ -85,13 +85,13 @@ static enum admin_step store(struct recorder_upload *upload, size_t keep_size,
 }
 
 enum admin_step recorder_upload_make_room(struct recorder_upload *upload,
-                                          struct cut_failure *failure)
+                                          struct admin_error *failure)
 {
     return store(upload, upload->packer.object_size, failure);
 }
 
 enum admin_step recorder_upload_finish(struct recorder_upload *upload, size_t keep_size,
-                                       struct cut_failure *failure)
+                                       struct admin_error *failure)
 {
     enum admin_step step = store(upload, keep_size, failure);
     return step != ADMIN_GOES_ON ? step : upload->job_count > 0 ? ADMIN_WAITS : ADMIN_DONE;

@@ -29,9 +29,9 @@ struct cut_taker recorder_upload_taker(struct recorder_upload *upload);
 
 /* Stores full objects. ADMIN_GOES_ON: the packer may take another row. */
 enum admin_step recorder_upload_make_room(struct recorder_upload *upload,
-                                          struct cut_failure *failure);
+                                          struct admin_error *failure);
 /* ADMIN_DONE: all is durable, but for at most `keep_size` bytes that stay in the packer. */
 enum admin_step recorder_upload_finish(struct recorder_upload *upload, size_t keep_size,
-                                       struct cut_failure *failure);
+                                       struct admin_error *failure);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_UPLOAD_H */

@@ -5,14 +5,15 @@
 enum { ASK_INTERVAL_US = 200000, ASKS_PER_TRY = 16 };
 
 enum admin_step recorder_users_fetch(struct recorder_users *users, struct recorder_context *context,
-                                     struct cut_failure *failure)
+                                     struct admin_error *failure)
 {
     const struct cluster_map *map = context->client.map;
     if (users->version >= map->access_version)
         return ADMIN_DONE;
     if (context->client.now_us >= users->ask_at_us) {
         if (++users->ask_count % ASKS_PER_TRY == 0)
-            return cut_fail(failure, "no node has sent the users");
+            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
+                                 "no node has sent the users");
         cut_ask_users(&context->client, map->nodes[users->ask_count % map->node_count].id,
                       users->version);
         users->ask_at_us = context->client.now_us + ASK_INTERVAL_US;

@@ -15,7 +15,7 @@ struct recorder_users { /* Give `encoded` its allocator, and set all else to zer
 
 /* Asks one node after the other while the map names a newer version. ADMIN_DONE: it does not. */
 enum admin_step recorder_users_fetch(struct recorder_users *users, struct recorder_context *context,
-                                     struct cut_failure *failure);
+                                     struct admin_error *failure);
 /* Takes the payload of an ACCESS message. */
 void recorder_users_take(struct recorder_users *users, struct base_bytes payload);
 

@@ -12,7 +12,8 @@ enum { STEP_SIZE = 64 << 20, STEP_POINTS_MAX = 2000 };
 
 static bool fail_spool(struct admin_loader *loader, const struct admin_standby_spool *spool)
 {
-    return loader_fail(loader, ADMIN_LOADER_FAILED, "the spool: %s", spool->objects->failure);
+    return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "the spool: %s",
+                           spool->objects->failure.text);
 }
 
 static bool items_load(struct admin_loader *loader, struct base_bytes items)
@@ -31,7 +32,8 @@ static bool items_load(struct admin_loader *loader, struct base_bytes items)
         items = base_bytes_of(items.data + cursor, items.size - cursor);
         cursor = 0;
     }
-    return items.size == 0 || loader_fail(loader, ADMIN_LOADER_FAILED, "the spool is damaged");
+    return items.size == 0 ||
+           admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "the spool is damaged");
 }
 
 /* Shards that were further get the older changes again, so they go back to the spool's base. */
@@ -104,8 +106,8 @@ static bool on_point(void *context, const struct admin_history_point *point)
         return false;
     if (head->number == copy->target + 1 && head->previous != loader->standby.position.checksum) {
         admin_history_state_fini(&loader->state); /* So the next step looks for the target again. */
-        return loader_fail(loader, ADMIN_LOADER_FAILED,
-                           "the archive's next point does not follow that of the standby");
+        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
+                               "the archive's next point does not follow that of the standby");
     }
     return loader_breathe(loader);
 }
@@ -182,12 +184,12 @@ static bool copy_all(struct copy *copy, uint64_t last, uint64_t *ret_unreadable)
     struct admin_loader *loader = copy->loader;
     enum torc_status status = copy_run(copy, last);
     if (has_progress(copy) && copy->has_more) { /* No row of the next point may get in. */
-        loader->status = ADMIN_LOADER_OK;
+        loader->failure.kind = ADMIN_LOADER_OK;
         copy->target = last = copy->end;
         status = copy_run(copy, last);
     }
     if (has_progress(copy) && !copy->has_more) {
-        loader->status = ADMIN_LOADER_OK;
+        loader->failure.kind = ADMIN_LOADER_OK;
         return true;
     }
     if (admin_history_is_damage(status))

@@ -247,16 +247,13 @@ uint64_t admin_feeder_tick(struct admin_feeder *feeder, bool flushes, uint64_t n
 
 /* ---- Answers ---- */
 
-/* The feeder sends nothing more. The first cause counts, and the loader words it. */
-static void stop(struct admin_feeder *feeder, const struct shard *shard,
-                 enum admin_feeder_status status, const char *text)
-{
-    if (feeder->failure.status == ADMIN_FEEDER_OK)
-        feeder->failure =
-            (struct admin_feeder_failure){status, (size_t)(shard - feeder->shards), text};
-}
-
-static const char replaced_text[] = "has other settings by now";
+static const struct admin_feeder_failure
+    no_failure = {.status = ADMIN_FEEDER_OK},
+    replaced = {ADMIN_FEEDER_REPLACED, .text = "has other settings by now"},
+    too_large = {ADMIN_FEEDER_TOO_LARGE,
+                 .text = "refuses a row that is larger than request_size_max"},
+    miscounted = {ADMIN_FEEDER_COUNT_DIFFERS,
+                  .text = "has another number of rows than the point; it gets its images again"};
 
 static const char *outcome_text(uint64_t outcome)
 {
@@ -272,40 +269,43 @@ static const char *outcome_text(uint64_t outcome)
     }
 }
 
-static void result_take(struct admin_feeder *feeder, struct shard *shard,
-                        const struct wire_result *result, uint64_t now_ms)
+/* Returns the failure that the result means, if it means one. */
+static struct admin_feeder_failure result_take(struct admin_feeder *feeder, struct shard *shard,
+                                               const struct wire_result *result, uint64_t now_ms)
 {
-    if (result->kind != WIRE_RESULT_BYTES || result->number > shard->items_size) {
-        stop(feeder, shard, ADMIN_FEEDER_REFUSED, outcome_text(UINT64_MAX));
-    } else if (result->version == SHARD_LOAD_REPLACED) {
-        stop(feeder, shard, ADMIN_FEEDER_REPLACED, replaced_text);
-    } else if (result->version == SHARD_LOAD_COUNT_DIFFERS) {
-        stop(feeder, shard, ADMIN_FEEDER_COUNT_DIFFERS,
-             "has another number of rows than the point; it gets its images again");
-    } else if (result->version == SHARD_LOAD_EARLY) {
+    if (result->kind != WIRE_RESULT_BYTES || result->number > shard->items_size)
+        return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED,
+                                             .text = outcome_text(UINT64_MAX)};
+    if (result->version == SHARD_LOAD_REPLACED)
+        return replaced;
+    if (result->version == SHARD_LOAD_COUNT_DIFFERS)
+        return miscounted;
+    if (result->version == SHARD_LOAD_EARLY) {
         shard->obstacle = "has not applied the settings, or still counts its rows after an upgrade";
         request_make(feeder, shard, now_ms);
         shard->due_ms = now_ms + RETRY_MS;
-    } else if (result->version != SHARD_LOAD_GOES_ON) {
-        stop(feeder, shard, ADMIN_FEEDER_REFUSED, outcome_text(result->version));
-    } else {
-        if (shard->is_asked) {
-            shard->position.size = 0;
-            base_builder_append(&shard->position, result->bytes);
-        } else if (result->number > 0) {
-            shard->queue.size -= result->number;
-            memmove(shard->queue.data, shard->queue.data + result->number, shard->queue.size);
-        }
-        /* One large value must not leave a large buffer with each shard. */
-        base_builder_trim(&shard->request, 2 * feeder->config.batch_size);
-        if (shard->queue.size == 0)
-            base_builder_trim(&shard->queue, 4 * feeder->config.batch_size);
-        shard->is_asked = false;
-        shard->waiting_since_ms = BASE_NEVER;
+        return no_failure;
     }
+    if (result->version != SHARD_LOAD_GOES_ON)
+        return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED,
+                                             .text = outcome_text(result->version)};
+    if (shard->is_asked) {
+        shard->position.size = 0;
+        base_builder_append(&shard->position, result->bytes);
+    } else if (result->number > 0) {
+        shard->queue.size -= result->number;
+        memmove(shard->queue.data, shard->queue.data + result->number, shard->queue.size);
+    }
+    /* One large value must not leave a large buffer with each shard. */
+    base_builder_trim(&shard->request, 2 * feeder->config.batch_size);
+    if (shard->queue.size == 0)
+        base_builder_trim(&shard->queue, 4 * feeder->config.batch_size);
+    shard->is_asked = false;
+    shard->waiting_since_ms = BASE_NEVER;
+    return no_failure;
 }
 
-static void refusal_take(struct admin_feeder *feeder, const struct shard *shard, uint32_t status)
+static struct admin_feeder_failure refusal_of(uint32_t status)
 {
     const char *text = "refuses the request; use the torc-admin of the nodes' version";
     if (status == TORC_FULL)
@@ -313,12 +313,10 @@ static void refusal_take(struct admin_feeder *feeder, const struct shard *shard,
     else if (status == TORC_DENIED)
         text = "refuses this key; a standby needs one with the role admin";
     if (status == TORC_TOO_LARGE)
-        stop(feeder, shard, ADMIN_FEEDER_TOO_LARGE,
-             "refuses a row that is larger than request_size_max");
-    else if (status == TORC_LOADING)
-        stop(feeder, shard, ADMIN_FEEDER_REPLACED, replaced_text);
-    else
-        stop(feeder, shard, ADMIN_FEEDER_REFUSED, text);
+        return too_large;
+    if (status == TORC_LOADING)
+        return replaced;
+    return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, .text = text};
 }
 
 static void redirect(const struct admin_feeder *feeder, struct shard *shard, uint32_t leader,
@@ -334,16 +332,17 @@ static void answer_take(struct admin_feeder *feeder, struct shard *shard,
                         const struct wire_answer *answer, uint64_t now_ms)
 {
     struct wire_result result;
+    struct admin_feeder_failure failure = no_failure;
     if (answer->clock > shard->clock) {
         shard->clock = answer->clock;
         shard->clock_ms = now_ms;
     }
     if (answer->status == WIRE_DONE && wire_result_next(answer, &(size_t){0}, &result)) {
-        result_take(feeder, shard, &result, now_ms);
+        failure = result_take(feeder, shard, &result, now_ms);
     } else if (answer->status == WIRE_TOO_LATE) { /* No copy of the request can run any more. */
         request_make(feeder, shard, now_ms);
     } else if (answer->status == WIRE_REFUSED) {
-        refusal_take(feeder, shard, (uint32_t)answer->detail);
+        failure = refusal_of((uint32_t)answer->detail);
     } else if (answer->status == WIRE_NOT_LEADER) {
         redirect(feeder, shard, (uint32_t)answer->detail, now_ms);
     } else {
@@ -356,6 +355,10 @@ static void answer_take(struct admin_feeder *feeder, struct shard *shard,
         shard->is_silent = false;
         shard->due_ms = now_ms + RETRY_MS;
     }
+    failure.shard_at = (size_t)(shard - feeder->shards);
+    /* The first cause counts, and the loader words it. */
+    if (feeder->failure.status == ADMIN_FEEDER_OK)
+        feeder->failure = failure;
 }
 
 void admin_feeder_receive(struct admin_feeder *feeder, const struct wire_envelope *envelope,

@@ -38,7 +38,7 @@ struct follower {
     uint64_t switch_version,
         switch_ms; /* The settings of a switch, and when they were first seen. */
     struct admin_wait retry;
-    char trouble[ADMIN_LOADER_TEXT_SIZE];
+    struct admin_text trouble;
     const char *shown_phase;
     uint64_t shown_point;
     uint64_t images_logged_ms; /* 0: no images were loaded since the last point. */
@@ -69,12 +69,12 @@ static void show(struct follower *follower, const char *phase, const char *troub
 {
     struct admin_standby_point point = follower->site.standby->position.base;
     bool is_new = follower->shown_phase == NULL || strcmp(phase, follower->shown_phase) != 0 ||
-                  strncmp(trouble, follower->trouble, sizeof(follower->trouble) - 1) != 0;
+                  strcmp(trouble, follower->trouble.text) != 0;
     if (is_new)
-        ADMIN_STORE(follower->trouble, "%s", trouble);
+        follower->trouble = admin_text("%s", trouble);
     if (admin_is_json && (is_new || point.number != follower->shown_point)) {
         json_t *line = admin_standby_point_json(point);
-        ADMIN_JSON_SET(line, "phase", phase, "trouble", admin_json_label(follower->trouble));
+        ADMIN_JSON_SET(line, "phase", phase, "trouble", admin_json_label(follower->trouble.text));
         admin_json_print(line);
         fflush(stdout);
     }
@@ -96,7 +96,7 @@ static void tell(struct follower *follower, const char *phase, const char *troub
     if (!follower->was_standby)
         return;
     follower->site.phase = phase;
-    follower->site.trouble = follower->trouble;
+    follower->site.trouble = follower->trouble.text;
     const struct admin_loader *loader = follower->site.loader;
     follower->site.reason = trouble == admin_loader_failure(loader) ? admin_loader_reason(loader)
                                                                     : (struct wire_reason){0};
@@ -151,7 +151,7 @@ static int check(struct follower *follower)
     const struct cluster_map *map = &site->view.map;
     struct admin_history_head head;
     if (site->input.reader == NULL || !admin_site_newest(site, &head))
-        return retry(follower, site->archive_failure);
+        return retry(follower, site->archive_failure.text);
     if (head.number == 0)
         return retry(follower, NO_POINT);
     enum admin_loader_status status = admin_loader_check(site->loader, &head);
@@ -219,7 +219,7 @@ static int load(struct follower *follower)
     if (status == ADMIN_LOADER_FOREIGN)
         return check(follower);
     if (status == ADMIN_LOADER_FAILED)
-        return retry(follower, site->input.reader == NULL ? site->archive_failure
+        return retry(follower, site->input.reader == NULL ? site->archive_failure.text
                                                           : admin_loader_failure(site->loader));
     if (status == ADMIN_LOADER_REPLACED) {
         admin_view_refresh(&site->view);
@@ -333,9 +333,10 @@ static int address_check(const char *archive)
 {
     if (!admin_objects_is_remote(archive))
         return 0;
-    struct admin_objects *objects = admin_objects_open(archive, false /* may_create */, admin_why);
+    struct admin_error failure;
+    struct admin_objects *objects = admin_objects_open(archive, false /* may_create */, &failure);
     if (objects == NULL)
-        return admin_refuse("%s", admin_why);
+        return admin_refuse("%s", failure.text);
     admin_objects_close(objects);
     return 0;
 }
@@ -389,7 +390,7 @@ static int preview(struct follower *follower, const struct admin_target_options 
     if (cluster_map_is_loading(map) && !cluster_map_is_standby(map))
         return admin_loading_refuse(map->settings.loading, "changed");
     if (!admin_site_open_archive(site, follower->archive) || !admin_site_newest(site, &head))
-        return admin_fail("%s", site->archive_failure);
+        return admin_fail("%s", site->archive_failure.text);
     if (head.number == 0)
         return admin_fail(NO_POINT);
     if (admin_loader_check(site->loader, &head) != ADMIN_LOADER_OK)

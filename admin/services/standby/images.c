@@ -41,17 +41,17 @@ static bool target_choose(struct admin_loader *loader, const struct admin_loader
     uint64_t earliest_ms = !continues && is_same_source ? standby->position.target.time_ms : 0;
     bool goes_back = standby->is_whole && head.last_complete_ms < earliest_ms;
     if (head.time_ms < earliest_ms)
-        return loader_fail(loader, ADMIN_LOADER_FAILED,
-                           "the archive ends before the time of the keys that the standby has");
+        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
+                               "the archive ends before the time of the keys that the standby has");
     *ret_target = head.last_complete;
     if ((head.last_complete > present && !goes_back) ||
         (present != 0 && head.last_complete == present && !standby->is_whole))
         return true;
     standby->images_awaited = head.vnodes_missing;
     loader->awaited_at = span->newest;
-    return loader_fail(loader, ADMIN_LOADER_IDLE,
-                       "the recorder has still to store the images of %u vnodes",
-                       head.vnodes_missing);
+    return admin_fail_with(&loader->failure, ADMIN_LOADER_IDLE,
+                           "the recorder has still to store the images of %u vnodes",
+                           head.vnodes_missing);
 }
 
 /* The state in memory does not show whether the archive has begun again since, so the present target is read anew. */
@@ -262,21 +262,21 @@ bool loader_load_images(struct admin_loader *loader, const struct admin_loader_i
     const struct base_allocator *allocator = loader->config.allocator;
     struct admin_history_state *state = &loader->state;
     struct admin_history_span span;
-    char damage[ADMIN_LOADER_TEXT_SIZE / 2];
     uint64_t target;
-    snprintf(damage, sizeof(damage), "%s", admin_history_reader_failure(input->reader));
+    const struct admin_text damage = admin_text("%s", admin_history_reader_failure(input->reader));
     if (admin_history_read_span(input->reader, &span) != TORC_OK)
         return loader_fail_reading(loader, input);
     if (span.newest == 0)
-        return loader_fail(loader, ADMIN_LOADER_IDLE, "the archive has no point");
+        return admin_fail_with(&loader->failure, ADMIN_LOADER_IDLE, "the archive has no point");
     bool is_chosen = target_choose(loader, input, continues, &span, &target) &&
                      target_read(loader, input, target, &continues);
-    if (unreadable != 0 &&
-        (is_chosen ? state->head.oldest_image <= unreadable : loader->status == ADMIN_LOADER_IDLE))
-        return loader_fail(loader, ADMIN_LOADER_FAILED,
-                           "%s. The standby waits until that is repaired, or until all vnodes have "
-                           "later images",
-                           damage);
+    if (unreadable != 0 && (is_chosen ? state->head.oldest_image <= unreadable
+                                      : loader->failure.kind == ADMIN_LOADER_IDLE))
+        return admin_fail_with(
+            &loader->failure, ADMIN_LOADER_FAILED,
+            "%s. The standby waits until that is repaired, or until all vnodes have "
+            "later images",
+            damage.text);
     if (!is_chosen)
         return false;
     size_t count = state->vnode_count;

@@ -57,37 +57,19 @@ const struct admin_standby *admin_loader_standby(const struct admin_loader *load
 
 const char *admin_loader_failure(const struct admin_loader *loader)
 {
-    return loader->failure;
+    return loader->failure.text;
 }
 
 struct wire_reason admin_loader_reason(const struct admin_loader *loader)
 {
-    return loader->reason;
-}
-
-bool loader_fail(struct admin_loader *loader, enum admin_loader_status status, const char *format,
-                 ...)
-{
-    ADMIN_FORMAT(loader->failure, format);
-    loader->reason = (struct wire_reason){0};
-    loader->status = status;
-    return false;
-}
-
-/* Ends the failure with the text of a code. `status` words that anew, since it may run with other options. */
-static bool failure_advise(struct admin_loader *loader, enum wire_trouble trouble)
-{
-    loader->reason =
-        (struct wire_reason){.code = trouble, .detail_size = (uint32_t)strlen(loader->failure)};
-    ADMIN_APPEND(loader->failure, "%s", admin_trouble(trouble).text);
-    return false;
+    return loader->failure.reason;
 }
 
 bool loader_fail_reading(struct admin_loader *loader, const struct admin_loader_input *input)
 {
-    return loader->status == ADMIN_LOADER_OK &&
-           loader_fail(loader, ADMIN_LOADER_FAILED, "%s",
-                       admin_history_reader_failure(input->reader));
+    return loader->failure.kind == ADMIN_LOADER_OK &&
+           admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "%s",
+                           admin_history_reader_failure(input->reader));
 }
 
 static bool is_in_step(const struct admin_standby *standby)
@@ -147,7 +129,8 @@ static bool wait_for(struct admin_loader *loader, uint64_t wait_ms)
 {
     bool goes_on = loader->config.wait(loader->config.context, wait_ms);
     loader->waited_ms = now_ms(loader);
-    return goes_on || loader_fail(loader, ADMIN_LOADER_FAILED, "the loader was stopped");
+    return goes_on ||
+           admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "the loader was stopped");
 }
 
 bool loader_breathe(struct admin_loader *loader)
@@ -161,10 +144,11 @@ static bool settings_copy(struct admin_loader *loader)
     const struct admin_loader_config *config = &loader->config;
     const char *failure = config->set_settings(config->context, &loader->settings);
     if (failure != NULL)
-        return loader_fail(loader, ADMIN_LOADER_FAILED,
-                           "the source's settings cannot be copied: %s", failure);
+        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
+                               "the source's settings cannot be copied: %s", failure);
     return config->map->settings.version <= loader->version ||
-           loader_fail(loader, ADMIN_LOADER_REPLACED, "the standby's settings have changed");
+           admin_fail_with(&loader->failure, ADMIN_LOADER_REPLACED,
+                           "the standby's settings have changed");
 }
 
 /* The source keeps its large values when its limits are lowered, so a point's limits may be too low for its rows. */
@@ -187,11 +171,11 @@ static bool feeder_is_well(struct admin_loader *loader)
     if (failure.status == ADMIN_FEEDER_COUNT_DIFFERS)
         loader->miscounted_group = group;
     const enum wire_trouble trouble = wire_trouble_at(failure.text);
-    (void)loader_fail(loader,
-                      failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED
-                                                              : ADMIN_LOADER_FAILED,
-                      "shard %u %s", group, trouble == WIRE_TROUBLE_NONE ? failure.text : "");
-    return failure_advise(loader, trouble);
+    admin_fail_with(&loader->failure,
+                    failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED
+                                                            : ADMIN_LOADER_FAILED,
+                    "shard %u %s", group, trouble == WIRE_TROUBLE_NONE ? failure.text : "");
+    return admin_error_advise(&loader->failure, trouble);
 }
 
 /* Drives the feeder until that shard's queue has room, or with SIZE_MAX until all requests are answered. */
@@ -232,10 +216,11 @@ static bool position_of(struct admin_loader *loader, size_t at, struct admin_pos
     *ret_position = (struct admin_position){0};
     return shard.position.size == 0 ||
            admin_position_read(shard.position, ret_position) == TORC_OK ||
-           loader_fail(loader, ADMIN_LOADER_FAILED,
-                       "shard %u has a position that this torc-admin cannot read; use that of the "
-                       "nodes' version",
-                       shard.group);
+           admin_fail_with(
+               &loader->failure, ADMIN_LOADER_FAILED,
+               "shard %u has a position that this torc-admin cannot read; use that of the "
+               "nodes' version",
+               shard.group);
 }
 
 static bool latest_find(struct admin_loader *loader, bool *ret_is_blank)
@@ -292,7 +277,7 @@ static bool positions_take(struct admin_loader *loader)
 enum admin_loader_status admin_loader_look(struct admin_loader *loader)
 {
     const struct admin_loader_config *config = &loader->config;
-    loader->status = ADMIN_LOADER_OK;
+    loader->failure.kind = ADMIN_LOADER_OK;
     if (loader->feeder == NULL)
         loader->feeder = admin_feeder_new(&(struct admin_feeder_config){
             .allocator = config->allocator,
@@ -307,7 +292,7 @@ enum admin_loader_status admin_loader_look(struct admin_loader *loader)
     loader->has_answers = drive(loader, SIZE_MAX) && positions_take(loader);
     if (!loader->has_answers)
         loader_abandon(loader);
-    return loader->status;
+    return loader->failure.kind;
 }
 
 /* ---- The mark ---- */
@@ -320,20 +305,21 @@ static bool mark_set(struct admin_loader *loader, uint64_t version, bool begins,
     loader_abandon(loader);
     const char *failure = loader->config.set_mark(loader->config.context, version, begins, mark);
     return failure == NULL ||
-           loader_fail(loader,
-                       loader->config.map->settings.version != version ? ADMIN_LOADER_REPLACED
-                                                                       : ADMIN_LOADER_FAILED,
-                       "%s", failure);
+           admin_fail_with(&loader->failure,
+                           loader->config.map->settings.version != version ? ADMIN_LOADER_REPLACED
+                                                                           : ADMIN_LOADER_FAILED,
+                           "%s", failure);
 }
 
 enum admin_loader_status admin_loader_take(struct admin_loader *loader)
 {
     const struct cluster_map_settings *settings = &loader->config.map->settings;
     uint64_t version = settings->version;
-    loader->status = ADMIN_LOADER_OK;
+    loader->failure.kind = ADMIN_LOADER_OK;
     if (!cluster_map_is_standby(loader->config.map)) {
         loader_abandon(loader);
-        loader_fail(loader, ADMIN_LOADER_REPLACED, "another command has promoted the standby");
+        admin_fail_with(&loader->failure, ADMIN_LOADER_REPLACED,
+                        "another command has promoted the standby");
     } else if (mark_set(loader, version, true /* begins */, settings->mark)) {
         loader->version = version + 1; /* The map may already have that of a later loader. */
         loader->recovery = loader->config.map->recovery.begun;
@@ -341,7 +327,7 @@ enum admin_loader_status admin_loader_take(struct admin_loader *loader)
         loader->standby.images_awaited = 0;
         return admin_loader_look(loader);
     }
-    return loader->status;
+    return loader->failure.kind;
 }
 
 bool admin_loader_has_taken(const struct admin_loader *loader)
@@ -354,7 +340,8 @@ bool admin_loader_has_taken(const struct admin_loader *loader)
 static bool must_be_whole(struct admin_loader *loader)
 {
     return loader->standby.is_whole || TORC_MUTANT(STANDBY_PROMOTED_MID_LOAD) ||
-           loader_fail(loader, ADMIN_LOADER_FAILED, "the standby has not reached a point");
+           admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
+                           "the standby has not reached a point");
 }
 
 uint64_t admin_loader_clock_lag_ms(const struct admin_loader *loader, uint64_t clock)
@@ -368,14 +355,15 @@ uint64_t admin_loader_clock_lag_ms(const struct admin_loader *loader, uint64_t c
 enum admin_loader_status admin_loader_check_clocks(struct admin_loader *loader, uint64_t clock)
 {
     uint64_t lag_ms = admin_loader_clock_lag_ms(loader, clock);
-    loader->status = ADMIN_LOADER_OK;
+    loader->failure.kind = ADMIN_LOADER_OK;
     if (lag_ms > ADMIN_LOADER_CLOCK_WAIT_MAX_MS)
-        loader_fail(loader, ADMIN_LOADER_FAILED,
-                    "the source's clocks were %" PRIu64
-                    " s ahead of the standby's present ones, so a new collection could get the id "
-                    "of an old one. Wait for so long, or restore the archive into another cluster",
-                    lag_ms / 1000);
-    return loader->status;
+        admin_fail_with(
+            &loader->failure, ADMIN_LOADER_FAILED,
+            "the source's clocks were %" PRIu64
+            " s ahead of the standby's present ones, so a new collection could get the id "
+            "of an old one. Wait for so long, or restore the archive into another cluster",
+            lag_ms / 1000);
+    return loader->failure.kind;
 }
 
 enum admin_promotion admin_loader_promotion(const struct admin_loader *loader)
@@ -404,19 +392,19 @@ enum admin_loader_status admin_loader_await_clocks(struct admin_loader *loader)
            standby->clock <= standby->position.clock && !TORC_MUTANT(STANDBY_ID_REUSED)) {
         for (uint64_t end_ms = now_ms(loader) + CLOCK_LOOK_MS; now_ms(loader) < end_ms;) {
             if (!wait_for(loader, CLOCK_LOOK_MS))
-                return loader->status;
+                return loader->failure.kind;
         }
     }
-    return loader->status;
+    return loader->failure.kind;
 }
 
 enum admin_loader_status admin_loader_pause(struct admin_loader *loader)
 {
     TORC_ASSERT(loader->version != 0);
-    loader->status = ADMIN_LOADER_OK;
+    loader->failure.kind = ADMIN_LOADER_OK;
     if (must_be_whole(loader))
         (void)mark_set(loader, loader->version, true /* begins */, WIRE_MARK_PAUSED);
-    return loader->status;
+    return loader->failure.kind;
 }
 
 enum admin_loader_status admin_loader_open(struct admin_loader *loader)
@@ -426,7 +414,7 @@ enum admin_loader_status admin_loader_open(struct admin_loader *loader)
         (loader->standby.is_blank || loader->config.map->settings.history.id != 0 ||
          must_be_whole(loader)))
         (void)mark_set(loader, loader->version, false /* begins */, WIRE_MARK_STANDBY);
-    return loader->status;
+    return loader->failure.kind;
 }
 
 /* ---- Which points the standby may get ---- */
@@ -435,20 +423,22 @@ static bool fits(struct admin_loader *loader, const struct admin_history_head *h
 {
     const struct cluster_map *map = loader->config.map;
     if (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) == 0)
-        return loader_fail(loader, ADMIN_LOADER_UNFIT,
-                           "the archive has the history of this very cluster. A standby is another "
-                           "cluster, with an id of its own");
+        return admin_fail_with(
+            &loader->failure, ADMIN_LOADER_UNFIT,
+            "the archive has the history of this very cluster. A standby is another "
+            "cluster, with an id of its own");
     if (head->vnode_bits != map->vnode_bits)
-        return loader_fail(loader, ADMIN_LOADER_UNFIT,
-                           "the source has %u vnodes, and this cluster has %u. Make the standby "
-                           "with the same number",
-                           1U << head->vnode_bits, 1U << map->vnode_bits);
+        return admin_fail_with(
+            &loader->failure, ADMIN_LOADER_UNFIT,
+            "the source has %u vnodes, and this cluster has %u. Make the standby "
+            "with the same number",
+            1U << head->vnode_bits, 1U << map->vnode_bits);
     if (head->feature_level > map->feature_level) {
-        (void)loader_fail(
-            loader, ADMIN_LOADER_FAILED, "the standby cannot load point %" PRIu64 ": %s",
+        admin_fail_with(
+            &loader->failure, ADMIN_LOADER_FAILED, "the standby cannot load point %" PRIu64 ": %s",
             head->number,
             base_level_refusal(map->feature_level, head->feature_level, "that point").text);
-        return failure_advise(loader, WIRE_TROUBLE_NEEDS_LEVEL);
+        return admin_error_advise(&loader->failure, WIRE_TROUBLE_NEEDS_LEVEL);
     }
     return true;
 }
@@ -456,7 +446,7 @@ static bool fits(struct admin_loader *loader, const struct admin_history_head *h
 enum admin_loader_status admin_loader_check(struct admin_loader *loader,
                                             const struct admin_history_head *head)
 {
-    return fits(loader, head) ? ADMIN_LOADER_OK : loader->status;
+    return fits(loader, head) ? ADMIN_LOADER_OK : loader->failure.kind;
 }
 
 bool loader_admits(struct admin_loader *loader, const struct admin_loader_input *input,
@@ -469,18 +459,18 @@ bool loader_admits(struct admin_loader *loader, const struct admin_loader_input 
         return true;
     if (memcmp(head->cluster, position->source.bytes, WIRE_ID_SIZE) != 0)
         return input->may_replace ||
-               loader_fail(loader, ADMIN_LOADER_FOREIGN,
-                           "the standby has the keys of another cluster than the archive");
+               admin_fail_with(&loader->failure, ADMIN_LOADER_FOREIGN,
+                               "the standby has the keys of another cluster than the archive");
     return head->recovery <= position->recovery || head->recovery == input->accepted_recovery ||
-           loader_fail(loader, ADMIN_LOADER_FAILED,
-                       "the source %s, so the standby may have writes that the "
-                       "source has lost. `standby promote --as-is` keeps them. Or follow with "
-                       "--accept-recovery %" PRIu64 " to drop them",
-                       admin_history_rewinds(head->recovery) >
-                               admin_history_rewinds(position->recovery)
-                           ? "has gone back in time, as after a start from old disks"
-                           : "has had a recovery",
-                       head->recovery);
+           admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
+                           "the source %s, so the standby may have writes that the "
+                           "source has lost. `standby promote --as-is` keeps them. Or follow with "
+                           "--accept-recovery %" PRIu64 " to drop them",
+                           admin_history_rewinds(head->recovery) >
+                                   admin_history_rewinds(position->recovery)
+                               ? "has gone back in time, as after a start from old disks"
+                               : "has had a recovery",
+                           head->recovery);
 }
 
 bool loader_find_target(struct admin_loader *loader, const struct admin_loader_input *input,
@@ -526,7 +516,7 @@ bool loader_aim(struct admin_loader *loader, const struct admin_loader_input *in
     if (input->keeps_users || ret_position->users == loader->standby.position.users)
         return true;
     const char *failure = loader->config.set_users(loader->config.context, users);
-    return failure == NULL || loader_fail(loader, ADMIN_LOADER_FAILED, "%s", failure);
+    return failure == NULL || admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "%s", failure);
 }
 
 bool loader_note(struct admin_loader *loader, size_t shard_at)
@@ -580,17 +570,17 @@ enum admin_loader_status admin_loader_declare(struct admin_loader *loader,
                                               const struct admin_position *position)
 {
     TORC_ASSERT(loader->version != 0 && position->is_reached);
-    loader->status = ADMIN_LOADER_OK;
+    loader->failure.kind = ADMIN_LOADER_OK;
     loader->standby.position = *position;
     stage_set(loader, ADMIN_STANDBY_REBUILDS);
     if (!loader_end(loader))
         loader_abandon(loader);
-    return loader->status;
+    return loader->failure.kind;
 }
 
 enum admin_loader_status admin_loader_empty(struct admin_loader *loader)
 {
-    loader->status = ADMIN_LOADER_OK;
+    loader->failure.kind = ADMIN_LOADER_OK;
     memset(loader->shards, 0, admin_feeder_shard_count(loader->feeder) * sizeof(*loader->shards));
     bool goes_on = loader_begin(loader, ADMIN_STANDBY_REBUILDS, &(struct admin_position){0});
     for (uint32_t vnode = 0; goes_on && vnode >> loader->config.map->vnode_bits == 0; vnode++)
@@ -598,5 +588,5 @@ enum admin_loader_status admin_loader_empty(struct admin_loader *loader)
                              &(struct shard_load_item){.kind = SHARD_LOAD_EMPTY, .vnode = vnode});
     if (!goes_on || !loader_end(loader))
         loader_abandon(loader);
-    return loader->status;
+    return loader->failure.kind;
 }

@@ -8,18 +8,15 @@
 #ifndef TORC_ADMIN_SERVICES_STANDBY_LOADER_H
 #define TORC_ADMIN_SERVICES_STANDBY_LOADER_H
 
+#include "admin/cli/error.h"
 #include "admin/client/requests.h"
 #include "admin/data/history/read/reader.h"
 #include "admin/data/objects/objects.h"
 #include "admin/data/points/settings.h"
 #include "admin/services/standby/feeder.h"
 #include "admin/services/standby/position.h"
-#include "lib/wire/troubles.h"
 
-enum {
-    ADMIN_LOADER_TEXT_SIZE = 2048,
-    ADMIN_LOADER_CLOCK_WAIT_MAX_MS = 60000,
-};
+enum { ADMIN_LOADER_CLOCK_WAIT_MAX_MS = 60000 };
 
 struct admin_loader_config {
     const struct base_allocator *allocator;

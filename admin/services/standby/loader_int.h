@@ -34,18 +34,14 @@ struct admin_loader {
     uint64_t awaited_at; /* The newest point when standby.images_awaited was counted. */
     uint64_t waited_ms;
 
-    enum admin_loader_status status; /* That of the call under way. */
-    char failure[ADMIN_LOADER_TEXT_SIZE];
-    struct wire_reason reason; /* The code of `failure`. */
+    struct admin_error
+        failure; /* Its kind is the enum admin_loader_status of the call under way. */
     struct base_builder bytes;
     struct admin_saved_settings settings;
 };
 
-/* ---- loader.c. A function that returns false has set `status`. ---- */
+/* ---- loader.c. A function that returns false has set `failure`. ---- */
 
-/* Returns false. */
-bool loader_fail(struct admin_loader *loader, enum admin_loader_status status, const char *format,
-                 ...) __attribute__((format(printf, 3, 4)));
 bool loader_fail_reading(struct admin_loader *loader, const struct admin_loader_input *input);
 /* Whether the standby may go to this point. */
 bool loader_admits(struct admin_loader *loader, const struct admin_loader_input *input,

@@ -36,7 +36,7 @@ static uint64_t tag_of(const struct admin_site *site)
 static void source_tell(struct promotion *promotion)
 {
     struct admin_site *site = &promotion->site;
-    const char *failure = site->input.reader == NULL ? site->archive_failure
+    const char *failure = site->input.reader == NULL ? site->archive_failure.text
                                                      : "the archive has no point of the source";
     if (site->input.reader != NULL && promotion->newest.history != 0) {
         struct base_builder bytes = base_builder_empty(base_allocator_system());
@@ -48,7 +48,7 @@ static void source_tell(struct promotion *promotion)
         promotion->has_told = admin_objects_put(site->archive, ADMIN_HISTORY_PROMOTED,
                                                 base_builder_bytes(&bytes)) == ADMIN_OBJECTS_OK;
         site->asked_ms = 0;
-        failure = site->archive->failure;
+        failure = site->archive->failure.text;
         base_builder_fini(&bytes);
     }
     if (!promotion->has_told)
@@ -198,7 +198,7 @@ static int archive_check(const struct promotion *promotion)
 {
     if (promotion->is_as_is || is_of_source(promotion))
         return 0;
-    return loss_refuse(promotion->site.input.reader == NULL ? promotion->site.archive_failure
+    return loss_refuse(promotion->site.input.reader == NULL ? promotion->site.archive_failure.text
                                                             : "it has no point of the source");
 }
 
@@ -255,7 +255,7 @@ static void plan_print(const struct promotion *promotion)
                 admin_standby_point_text(position->target).text);
     if (site->input.reader == NULL)
         fprintf(admin_out(), "The archive cannot be read, so no later point is loaded: %s.\n",
-                site->archive_failure);
+                site->archive_failure.text);
     else if (later_point(promotion) != NULL)
         fprintf(
             admin_out(), "The archive has %s, which %s.\n",
@@ -320,7 +320,7 @@ static int reach(struct promotion *promotion)
             admin_loader_failure(site->loader));
     return admin_fail("the standby is between two points, so it cannot be promoted: %s; %s. Try "
                       "again when the archive can be read, or on the machine that has the spool %s",
-                      admin_loader_failure(site->loader), site->archive_failure,
+                      admin_loader_failure(site->loader), site->archive_failure.text,
                       site->standby->position.spool);
 }
 

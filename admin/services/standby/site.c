@@ -193,7 +193,7 @@ static const char *mark_send(struct admin_site *site, struct admin_loading chang
     if (outcome.status == TORC_OK)
         return NULL;
     admin_view_refresh(&site->view);
-    return outcome.text;
+    return outcome.why.text;
 }
 
 static const char *on_set_mark(void *site, uint64_t version, bool begins, enum wire_mark mark)
@@ -211,12 +211,12 @@ static const char *on_set_users(void *context, struct base_bytes record)
 
 static const char *on_set_settings(void *context, const struct admin_saved_settings *source)
 {
-    static struct admin_text text;
+    static struct admin_error error;
     struct admin_site *site = context;
     if (!cluster_map_is_standby(&site->view.map))
         return "another command has promoted the standby";
-    return admin_settings_copy(source, &site->view, ADMIN_SETTINGS_FOLLOW, &text) ? NULL
-                                                                                  : text.text;
+    return admin_settings_copy(source, &site->view, ADMIN_SETTINGS_FOLLOW, &error) ? NULL
+                                                                                   : error.text;
 }
 
 int admin_site_open(struct admin_site *site, const struct admin_target_options *where)
@@ -307,9 +307,9 @@ bool admin_site_open_archive(struct admin_site *site, const char *name)
     archive_close(site);
     ADMIN_STORE(site->archive_name, "%s", name != NULL ? name : site->standby->position.archive);
     if (site->archive_name[0] == '\0')
-        return ADMIN_FAIL_INTO(site->archive_failure, "the standby has not followed an archive");
+        return ADMIN_FAIL_INTO(&site->archive_failure, "the standby has not followed an archive");
     site->archive =
-        admin_objects_open(site->archive_name, false /* may_create */, site->archive_failure);
+        admin_objects_open(site->archive_name, false /* may_create */, &site->archive_failure);
     if (site->archive == NULL)
         return false;
     site->archive->is_cancelled = on_store_wait;
@@ -335,10 +335,10 @@ bool admin_site_newest(struct admin_site *site, struct admin_history_head *ret_h
     if (status == TORC_OK)
         return true;
     if (is_late)
-        ADMIN_STORE(site->archive_failure, "%s has given no useful answer within %d s",
-                    site->archive_name, ARCHIVE_PATIENCE_MS / 1000);
+        ADMIN_FAIL_INTO(&site->archive_failure, "%s has given no useful answer within %d s",
+                        site->archive_name, ARCHIVE_PATIENCE_MS / 1000);
     else
-        ADMIN_STORE(site->archive_failure, "%s", admin_history_reader_failure(reader));
+        ADMIN_FAIL_INTO(&site->archive_failure, "%s", admin_history_reader_failure(reader));
     archive_close(site);
     return false;
 }
@@ -371,9 +371,9 @@ int admin_site_open_spool(struct admin_site *site, const char *dir)
     if (!S_ISDIR(found.st_mode) || found.st_uid != geteuid() || (found.st_mode & 077) != 0)
         return admin_refuse("the spool %s must be a directory that only this user can use",
                             path.text);
-    site->input.spool =
-        admin_objects_directory(site->spool_name, false /* may_create */, admin_why);
-    return site->input.spool != NULL ? 0 : admin_refuse("%s", admin_why);
+    struct admin_error failure;
+    site->input.spool = admin_objects_directory(site->spool_name, false /* may_create */, &failure);
+    return site->input.spool != NULL ? 0 : admin_refuse("%s", failure.text);
 }
 
 void admin_site_delete_spool(struct admin_site *site)
@@ -398,7 +398,7 @@ int admin_site_equip(struct admin_site *site, const char *archive,
     site->input.keeps_users = position->keeps_users;
     if (position->spool[0] != '\0')
         site->input.earlier_spool =
-            admin_objects_directory(position->spool, false /* may_create */, admin_why);
+            admin_objects_directory(position->spool, false /* may_create */, NULL /* failure */);
     return admin_is_dry_run ? admin_site_check_spool(NULL) : admin_site_open_spool(site, NULL);
 }
 
@@ -511,9 +511,9 @@ int admin_site_conclude(struct admin_site *site,
 
 void admin_site_mirror(struct admin_site *site, const struct admin_saved_settings *source)
 {
-    struct admin_text text;
-    if (!admin_settings_copy(source, &site->view, ADMIN_SETTINGS_MIRROR, &text))
-        fprintf(stderr, "warning: some settings of the source are not copied: %s.\n", text.text);
+    struct admin_error error;
+    if (!admin_settings_copy(source, &site->view, ADMIN_SETTINGS_MIRROR, &error))
+        fprintf(stderr, "warning: some settings of the source are not copied: %s.\n", error.text);
 }
 
 /* ---- Points ---- */

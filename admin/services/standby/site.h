@@ -22,7 +22,7 @@ struct admin_site { /* It is large: keep it in static memory, where it begins as
     struct admin_loader_input input;
     struct admin_objects *archive;
     char archive_name[ADMIN_POSITION_TEXT_SIZE], spool_name[ADMIN_POSITION_TEXT_SIZE];
-    char archive_failure[ADMIN_LOADER_TEXT_SIZE]; /* Why input.reader is NULL. */
+    struct admin_error archive_failure; /* Why input.reader is NULL. */
     bool is_newest_damaged; /* The store answers, and only its newest point cannot be read. */
 
     /* The nodes get these once per second. While `phase` is NULL they get nothing. */

@@ -46,9 +46,8 @@ static bool put(struct admin_standby_spool *spool, const char *name, uint64_t se
 
 static bool damaged(struct admin_standby_spool *spool, const char *name)
 {
-    (void)admin_objects_fail(spool->objects, ADMIN_OBJECTS_FAILED, name,
-                             "is damaged, or belongs to another point");
-    return false;
+    return ADMIN_FAIL_INTO(&spool->objects->failure, "%s is damaged, or belongs to another point",
+                           admin_object_path(spool->objects, name).text);
 }
 
 /* Leaves the bytes without their hash. */

@@ -45,22 +45,24 @@ static bool step(struct admin_loader *loader, const struct admin_loader_input *i
     uint64_t unreadable = 0;
     if (!standby->is_whole && has_base && loader_finish_spool(loader, input))
         return true;
-    if (loader->status != ADMIN_LOADER_OK)
+    if (loader->failure.kind != ADMIN_LOADER_OK)
         return false;
     if (input->reader == NULL)
-        return loader_fail(loader, ADMIN_LOADER_FAILED,
-                           "the standby needs the archive to reach a point");
+        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
+                               "the standby needs the archive to reach a point");
     if (!newest_find(loader, input, last) || !loader_find_target(loader, input, &continues))
         return false;
     last = base_earlier(last, standby->newest);
     if (standby->newest == 0 || (continues && standby->is_whole && last <= position->target.number))
-        return loader_fail(loader, ADMIN_LOADER_IDLE, "the archive has no later point");
+        return admin_fail_with(&loader->failure, ADMIN_LOADER_IDLE,
+                               "the archive has no later point");
     if (standby->images_awaited != 0 && loader->awaited_at == standby->newest)
-        return loader_fail(loader, ADMIN_LOADER_IDLE, "the recorder has still to store images");
+        return admin_fail_with(&loader->failure, ADMIN_LOADER_IDLE,
+                               "the recorder has still to store images");
     loader->standby.images_awaited = 0;
     if (continues && has_base && loader_load_changes(loader, input, last, &unreadable))
         return true;
-    return loader->status == ADMIN_LOADER_OK &&
+    return loader->failure.kind == ADMIN_LOADER_OK &&
            loader_load_images(loader, input, continues, unreadable);
 }
 
@@ -69,15 +71,15 @@ enum admin_loader_status admin_loader_step(struct admin_loader *loader,
 {
     struct admin_standby *standby = &loader->standby;
     TORC_ASSERT(loader->version != 0);
-    loader->status = ADMIN_LOADER_OK;
+    loader->failure.kind = ADMIN_LOADER_OK;
     loader->is_loading = false;
     bool is_reached = step(loader, input, last);
-    TORC_ASSERT(is_reached == (loader->status == ADMIN_LOADER_OK));
+    TORC_ASSERT(is_reached == (loader->failure.kind == ADMIN_LOADER_OK));
     TORC_ASSERT(!is_reached || standby->is_whole);
     standby->images_total = standby->images_done = 0;
     if (!is_reached && loader->is_loading)
         loader_abandon(loader);
-    return loader->status;
+    return loader->failure.kind;
 }
 
 /* ---- A dry run ---- */
@@ -99,8 +101,8 @@ static bool rehearse(struct admin_loader *loader, const struct admin_loader_inpu
         (loader->standby.is_whole || (base != 0 && loader_finish_spool(loader, input))))
         return true;
     if (input->reader == NULL)
-        return loader_fail(loader, ADMIN_LOADER_FAILED,
-                           "the standby needs the archive to reach a point");
+        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
+                               "the standby needs the archive to reach a point");
     uint64_t last = is_covered ? position->target.number : point->number;
     if (!newest_find(loader, input, last) || !loader_find_target(loader, input, &continues))
         return false;
@@ -116,8 +118,8 @@ static bool rehearse(struct admin_loader *loader, const struct admin_loader_inpu
         unreadable = admin_history_reader_culprit(input->reader).point;
     }
     return loader_load_images(loader, input, continues, unreadable) &&
-           (head.vnodes_missing == 0 ||
-            loader_fail(loader, ADMIN_LOADER_IDLE, "the recorder has still to store images"));
+           (head.vnodes_missing == 0 || admin_fail_with(&loader->failure, ADMIN_LOADER_IDLE,
+                                                        "the recorder has still to store images"));
 }
 
 enum admin_loader_status admin_loader_rehearse(struct admin_loader *loader,
@@ -125,12 +127,12 @@ enum admin_loader_status admin_loader_rehearse(struct admin_loader *loader,
                                                const struct admin_history_head *last)
 {
     TORC_ASSERT(loader->feeder != NULL);
-    loader->status = ADMIN_LOADER_OK;
+    loader->failure.kind = ADMIN_LOADER_OK;
     loader->rehearses = true;
     bool is_reachable = rehearse(loader, input, last);
-    TORC_ASSERT(is_reachable == (loader->status == ADMIN_LOADER_OK));
+    TORC_ASSERT(is_reachable == (loader->failure.kind == ADMIN_LOADER_OK));
     loader->rehearses = false;
     loader->standby.images_total = 0;
     loader_abandon(loader); /* The plan has changed loader->shards. */
-    return loader->status;
+    return loader->failure.kind;
 }

@@ -146,7 +146,7 @@ static int old_archive_check(const struct handover *handover)
         return 1;
     if (admin_objects_put(site->archive, PROBE, base_bytes_text("probe")) != ADMIN_OBJECTS_OK)
         return admin_fail("%s. The switch must store the last point of %s in that archive",
-                          site->archive->failure, handover->from.name);
+                          site->archive->failure.text, handover->from.name);
     (void)!admin_objects_delete(site->archive, PROBE);
     return 0;
 }
@@ -186,10 +186,11 @@ static int new_archive_check(struct handover *handover)
         return 0; /* A dry run makes no directory. */
     if (new_directory_make(handover) != 0 || owner_check(handover->new_name) != 0)
         return 1;
+    struct admin_error failure;
     struct admin_objects *objects =
-        admin_objects_open(handover->new_name, true /* may_create */, admin_why);
+        admin_objects_open(handover->new_name, true /* may_create */, &failure);
     if (objects == NULL)
-        return admin_refuse("%s", admin_why);
+        return admin_refuse("%s", failure.text);
     struct admin_history_reader *reader = admin_history_reader_new(objects, 0 /* threads */);
     int code = 0;
     if (admin_history_read_span(reader, &span) != TORC_OK ||
@@ -201,7 +202,7 @@ static int new_archive_check(struct handover *handover)
                             "archive of its own",
                             handover->new_archive, handover->to.name);
     else if (admin_objects_probe(objects, PROBE) != ADMIN_OBJECTS_OK)
-        code = admin_fail("%s", objects->failure);
+        code = admin_fail("%s", objects->failure.text);
     admin_history_reader_free(reader);
     admin_objects_close(objects);
     return code;
@@ -215,7 +216,7 @@ static int standby_check(struct handover *handover, struct admin_history_head *r
         return code;
     if (site->input.reader == NULL)
         return admin_fail("%s. --archive says where this machine finds the archive of %s",
-                          site->archive_failure, handover->from.name);
+                          site->archive_failure.text, handover->from.name);
     if (ret_newest->history != handover->from.site.view.map.settings.history.id)
         return admin_fail("%s does not have the present history of %s, which is in %s",
                           site->archive_name, handover->from.name,
@@ -327,16 +328,17 @@ static int retention_copy(struct handover *handover)
     if (handover->new_archive == NULL)
         return 0;
     if (!admin_history_retention_read(old, &kept))
-        return admin_fail("%s", old->failure);
+        return admin_fail("%s", old->failure.text);
+    struct admin_error failure;
     struct admin_objects *objects =
-        admin_objects_open(handover->new_name, false /* may_create */, admin_why);
+        admin_objects_open(handover->new_name, false /* may_create */, &failure);
     if (objects == NULL)
-        return admin_fail("%s", admin_why);
+        return admin_fail("%s", failure.text);
     own.wish_ms = kept.keep_ms;
     bool is_done = admin_history_retention_read(objects, &own) &&
                    (own.keep_ms != 0 || own.wish_ms == 0 ||
                     admin_history_retention_settle(objects, &own) == ADMIN_RETENTION_STORED);
-    int code = is_done ? 0 : admin_fail("%s", objects->failure);
+    int code = is_done ? 0 : admin_fail("%s", objects->failure.text);
     admin_objects_close(objects);
     return code;
 }
@@ -398,7 +400,7 @@ static int history_begin(struct handover *handover, struct admin_position *ret_p
     if (admin_history_record_once(&site->view, handover->new_name, &head) != 0)
         return 1;
     if (!admin_site_open_archive(site, handover->new_name))
-        return admin_fail("%s", site->archive_failure);
+        return admin_fail("%s", site->archive_failure.text);
     admin_history_state_init(&state, base_allocator_system());
     enum torc_status status = admin_history_read_state(site->input.reader, head.number, &state);
     ret_position->base = ret_position->target =

@@ -69,8 +69,8 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
         if (!standby->is_whole)
             continue;
         *ret_result = admin_cut_take(cut, (struct admin_cut_wish){.hold_ms = ADMIN_HOLD_MS_MAX});
-        if ((*ret_result)->outcome != ADMIN_CUT_TAKEN) {
-            failure = admin_text("%s", (*ret_result)->failure);
+        if ((*ret_result)->failure.kind != ADMIN_CUT_TAKEN) {
+            failure = admin_text("%s", (*ret_result)->failure.text);
             continue;
         }
         if (admin_site_look(site) != 0)
@@ -84,7 +84,7 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
 
 static int stored_read(struct verification *run, struct admin_cut *cut)
 {
-    struct cut_failure failure;
+    struct admin_error failure;
     const struct admin_cut_result *result = NULL;
     if (cut_take(&run->site, cut, &result) != 0 || result == NULL)
         return 1;
@@ -164,7 +164,7 @@ static int verify(struct verification *run, const char *archive, bool json)
     if (code != 0 || (code = admin_site_equip(site, archive, &newest)) != 0)
         return code;
     if (site->input.reader == NULL)
-        return admin_fail("%s", site->archive_failure);
+        return admin_fail("%s", site->archive_failure.text);
     struct admin_cut *cut = admin_cut_new(&site->view.map);
     if (cut == NULL)
         return 1;

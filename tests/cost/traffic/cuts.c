@@ -138,12 +138,12 @@ static void tool_turn(struct run *run)
     if (run->is_taking) {
         run->found.tries++;
         run->found.paused_ms += base_earlier(result->paused_us / 1000, run->budget.wish.hold_ms);
-        if (result->outcome == ADMIN_CUT_TAKEN) {
+        if (result->failure.kind == ADMIN_CUT_TAKEN) {
             run->found.taken++;
             if (result->paused_us / 1000 > run->found.pause_ms_max)
                 run->found.pause_ms_max = result->paused_us / 1000;
         }
-        admin_budget_end(&run->budget, result->outcome, result->paused_us);
+        admin_budget_end(&run->budget, result->failure.kind, result->paused_us);
         admin_instant_end(run->instant, now_us);
         run->is_taking = false;
     } else if (now_us >= run->budget.due_us) {

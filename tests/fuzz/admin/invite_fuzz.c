@@ -8,20 +8,20 @@ static struct admin_invite first, second;
 
 static bool write_and_parse(const struct admin_invite *invite, struct admin_invite *ret_invite)
 {
-    char error[NET_KEY_ERROR_SIZE] = "";
+    struct admin_error error = {};
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_invite_write(invite, &text);
-    bool is_invite = admin_invite_parse(base_builder_bytes(&text), error, ret_invite);
-    TORC_ASSERT(is_invite || error[0] != '\0');
+    bool is_invite = admin_invite_parse(base_builder_bytes(&text), &error, ret_invite);
+    TORC_ASSERT(is_invite || error.text[0] != '\0');
     base_builder_fini(&text);
     return is_invite;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char error[NET_KEY_ERROR_SIZE] = "";
-    bool is_invite = admin_invite_parse(base_bytes_of(data, size), error, &first);
-    TORC_ASSERT(is_invite || error[0] != '\0');
+    struct admin_error error = {};
+    bool is_invite = admin_invite_parse(base_bytes_of(data, size), &error, &first);
+    TORC_ASSERT(is_invite || error.text[0] != '\0');
     /* A mutation breaks the checksum. With a new one, it reaches the checks of the files. */
     if (!write_and_parse(&first, &second)) {
         TORC_ASSERT(!is_invite);

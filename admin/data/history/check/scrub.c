@@ -41,9 +41,8 @@ struct round {
     const struct admin_history_check *check;
     uint64_t cost_us, damaged_count;
     uint64_t noted_ms; /* When the round began, or last noted its progress. */
-    char first_damage[ADMIN_OBJECTS_FAILURE_SIZE];
-    char refusal
-        [ADMIN_OBJECTS_FAILURE_SIZE]; /* Why the last object that counts as missing cannot be read. */
+    struct admin_text first_damage;
+    struct admin_error refusal; /* Why the last object that counts as missing cannot be read. */
 };
 
 static uint64_t now_ms(const struct admin_scrubber *scrubber)
@@ -137,8 +136,7 @@ static void progress_resume(struct round *round, struct admin_history_check *che
     check->sound_from_ms = progress->sound_from_ms;
     round->cost_us += progress->cost_us;
     round->damaged_count = progress->damaged_count;
-    snprintf(round->first_damage, sizeof(round->first_damage),
-             "the archive has a damaged or missing object");
+    round->first_damage = admin_text("the archive has a damaged or missing object");
 }
 
 /* ---- Probes ---- */
@@ -198,7 +196,7 @@ static void request_pay(struct round *round, uint64_t size)
     uint64_t us = (size + ADMIN_SCRUB_REQUEST_SIZE) * 1000000 / scrubber->config.bytes_per_second;
     round->cost_us += us;
     scrubber->paid_at_us += us;
-    memcpy(round->objects.failure, scrubber->config.objects->failure, ADMIN_OBJECTS_FAILURE_SIZE);
+    round->objects.failure = scrubber->config.objects->failure;
 }
 
 /* An outage only delays the round. A bad sector, or a file with wrong permissions, is as bad as a lost object. */
@@ -213,12 +211,12 @@ static enum admin_objects_status paced_get(struct admin_objects *objects, const 
         const struct admin_history_object newest = {.point = look(scrubber).head.number};
         bool answers =
             status != ADMIN_OBJECTS_FAILED || touch(scrubber, &newest) != ADMIN_OBJECTS_FAILED;
-        readable_tell(scrubber, answers ? NULL : objects->failure);
+        readable_tell(scrubber, answers ? NULL : objects->failure.text);
         if (status != ADMIN_OBJECTS_FAILED)
             return status;
         strikes = answers ? strikes + 1 : 0;
         if (strikes == STRIKES_MAX) {
-            memcpy(round->refusal, objects->failure, sizeof(round->refusal));
+            round->refusal = objects->failure;
             return ADMIN_OBJECTS_NOT_FOUND;
         }
         (void)wait_for(scrubber, base_earlier(scrubber->config.pause_ms, STRIKE_PAUSE_MS));
@@ -261,13 +259,13 @@ static void problem_take(void *context, const struct admin_history_object *culpr
     TORC_ASSERT(culprit != NULL); /* No images are compared. */
     (void)kept_read(round, &kept);
     if (!admin_history_is_pruned(kept, culprit)) {
-        text = round->refusal[0] != '\0' ? round->refusal : text;
+        text = round->refusal.text[0] != '\0' ? round->refusal.text : text;
         if (round->damaged_count++ == 0)
-            snprintf(round->first_damage, sizeof(round->first_damage), "%s", text);
+            round->first_damage = admin_text("%s", text);
         tell(round->scrubber, (struct admin_history_finding){
                                   .kind = ADMIN_FOUND_DAMAGE, .text = text, .culprit = *culprit});
     }
-    round->refusal[0] = '\0';
+    round->refusal.text[0] = '\0';
 }
 
 /* Returns NULL, or why the round has no result. */
@@ -276,7 +274,7 @@ static const char *round_check(struct round *round, enum scope scope,
 {
     struct admin_history_kept kept;
     if (!kept_read(round, &kept))
-        return round->objects.failure;
+        return round->objects.failure.text;
     if (scope == ALL && kept.oldest < round->scrubber->progress.reached)
         progress_resume(round, check);
     else if (scope == ALL && kept.oldest <= check->span.newest)
@@ -284,10 +282,10 @@ static const char *round_check(struct round *round, enum scope scope,
     if (admin_history_check_run(check) != TORC_OK)
         return admin_history_reader_failure(check->reader);
     if (check->last_lost != 0 && !kept_read(round, &kept))
-        return round->objects.failure;
+        return round->objects.failure.text;
     tell(round->scrubber,
          (struct admin_history_finding){.kind = scope == ALL ? ADMIN_FOUND_ALL : ADMIN_FOUND_NEWEST,
-                                        .text = round->first_damage,
+                                        .text = round->first_damage.text,
                                         .newest = check->span.newest,
                                         .damaged_count = round->damaged_count,
                                         .has_lost_points = check->last_lost >= kept.oldest,

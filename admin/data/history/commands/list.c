@@ -160,7 +160,7 @@ static struct admin_history_deletion *deletions_of(const struct listing *list, s
 
 /* ---- For people ---- */
 
-static struct admin_history_point_text text_of(const struct admin_history_summary *summary)
+static struct admin_text text_of(const struct admin_history_summary *summary)
 {
     return admin_history_point_text(summary->number, summary->time_ms);
 }

@@ -11,12 +11,9 @@
 
 enum { CLOCK_SLACK_MS = 5000 };
 
-struct admin_history_point_text admin_history_point_text(uint64_t number, uint64_t time_ms)
+struct admin_text admin_history_point_text(uint64_t number, uint64_t time_ms)
 {
-    struct admin_history_point_text point;
-    ADMIN_STORE(point.text, "point %" PRIu64 " (%s)", number,
-                admin_history_time_text(time_ms).text);
-    return point;
+    return admin_text("point %" PRIu64 " (%s)", number, admin_history_time_text(time_ms).text);
 }
 
 json_t *admin_history_point_json(uint64_t number, uint64_t time_ms)
@@ -37,9 +34,10 @@ int admin_history_source_open(struct admin_history_source *source, const char *l
     TORC_ASSERT(word != NULL);
     admin_word_write(location, word);
     fclose(word);
-    source->objects = admin_objects_open(location, false /* may_create */, admin_why);
+    struct admin_error failure;
+    source->objects = admin_objects_open(location, false /* may_create */, &failure);
     if (source->objects == NULL)
-        return admin_refuse("%s", admin_why);
+        return admin_refuse("%s", failure.text);
     source->reader = admin_history_reader_new(source->objects, ADMIN_HISTORY_THREADS);
     enum torc_status status = admin_history_read_span(source->reader, &source->span);
     if (status != TORC_OK)
@@ -173,14 +171,13 @@ int admin_history_locate(struct admin_history_source *source,
     return 0;
 }
 
-static struct admin_history_point_text moment_text(const struct admin_history_moment *moment)
+static struct admin_text moment_text(const struct admin_history_moment *moment)
 {
-    struct admin_history_point_text text = {"the newest point"};
     if (moment->kind == ADMIN_MOMENT_TIME)
-        ADMIN_STORE(text.text, "%s", admin_history_time_text(moment->time_ms).text);
+        return admin_text("%s", admin_history_time_text(moment->time_ms).text);
     if (moment->kind == ADMIN_MOMENT_POINT)
-        ADMIN_STORE(text.text, "point %" PRIu64, moment->point);
-    return text;
+        return admin_text("point %" PRIu64, moment->point);
+    return admin_text("the newest point");
 }
 
 static int early_refuse(struct admin_history_source *source,
@@ -217,7 +214,7 @@ static int distance_judge(struct admin_history_source *source,
     if (next.number != 0)
         later = admin_text("The next one is %s",
                            admin_history_point_text(next.number, next.time_ms).text);
-    const struct admin_history_point_text last =
+    const struct admin_text last =
         admin_history_point_text(found->last_complete, found->last_complete_ms);
     if (moment->kind == ADMIN_MOMENT_POINT)
         return admin_refuse("%s lies in a gap of the history, and cannot be restored. The last "

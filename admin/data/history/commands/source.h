@@ -57,12 +57,8 @@ int admin_history_choose(struct admin_history_source *source,
                          const struct admin_history_moment *moment,
                          struct admin_history_head *ret_head);
 
-struct admin_history_point_text {
-    char text[96];
-};
-
 /* Writes "point 81234 (2026-01-12T14:02:59.123Z)". */
-struct admin_history_point_text admin_history_point_text(uint64_t number, uint64_t time_ms);
+struct admin_text admin_history_point_text(uint64_t number, uint64_t time_ms);
 /* Returns {"point", "time", "time_ms"}, or null for the number 0. */
 json_t *admin_history_point_json(uint64_t number, uint64_t time_ms);
 

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "admin/cli/text.h"
 #include "admin/data/history/check/finding.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
@@ -9,7 +10,6 @@
 #include "lib/base/log.h"
 
 enum {
-    TEXT_SIZE = 512,
     /* Finding the vnodes that lost points have changed takes hundreds of requests, so it is done only so often. */
     NARROWED_MAX = 16,
 };
@@ -17,18 +17,20 @@ enum {
 void admin_history_losses_add_key(struct admin_history_losses *losses, struct base_bytes key,
                                   const char *reason)
 {
-    char name[256], text[TEXT_SIZE];
+    char name[256];
+    struct admin_text loss;
     const struct base_key read = base_key_read(key);
     if (read.kind == BASE_KEY_PAGE || read.kind == BASE_KEY_TABLE || read.kind == BASE_KEY_FLUSH)
         return;
     if (read.kind == BASE_KEY_CODE)
-        snprintf(text, sizeof(text), "a script, or the functions, %s", reason);
+        loss = admin_text("a script, or the functions, %s", reason);
     else
-        snprintf(text, sizeof(text), "the key %s in database %u %s",
-                 base_log_quote(name, sizeof(name), (const char *)read.name.data, read.name.size),
-                 read.database, reason);
+        loss = admin_text(
+            "the key %s in database %u %s",
+            base_log_quote(name, sizeof(name), (const char *)read.name.data, read.name.size),
+            read.database, reason);
     losses->keys++;
-    losses->tell(losses->context, text);
+    losses->tell(losses->context, loss.text);
 }
 
 static struct admin_history_object culprit_tell(struct admin_history_salvage *salvage)

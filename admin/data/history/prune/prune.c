@@ -68,7 +68,7 @@ static bool has_worked(struct admin_history_pruner *pruner, enum admin_objects_s
 {
     if (status != ADMIN_OBJECTS_OK) {
         pruner->result.status = TORC_IO;
-        pruner->result.failure = pruner->objects->failure;
+        pruner->result.failure = pruner->objects->failure.text;
     }
     return pruner->result.status == TORC_OK;
 }

@@ -20,7 +20,7 @@ struct admin_history_retention { /* A time of UINT64_MAX means for ever. */
     uint64_t change;
 };
 
-/* Sets only `keep_ms` and `change`, which are 0 if the archive has no retention. False: objects->failure says why. */
+/* Sets only `keep_ms` and `change`, which are 0 if the archive has no retention. False: objects->failure.text says why. */
 bool admin_history_retention_read(struct admin_objects *objects,
                                   struct admin_history_retention *retention) TORC_MUST_CHECK;
 /* Returns the retention after the wish. */
@@ -33,7 +33,7 @@ enum admin_retention_outcome {
 };
 
 /* Reads the retention, and stores a wish that counts. If the archive has lost the retention of the last call, it gets
- * that one back. Call it before each run of a pruner. Unless STORED, objects->failure says what is wrong. */
+ * that one back. Call it before each run of a pruner. Unless STORED, objects->failure.text says what is wrong. */
 enum admin_retention_outcome
 admin_history_retention_settle(struct admin_objects *objects,
                                struct admin_history_retention *retention);

@@ -98,9 +98,11 @@ static enum torc_status point_visit(struct walk *walk, const struct admin_histor
 
 static enum torc_status blame_order(struct admin_history_reader *reader, uint64_t number)
 {
-    return admin_reader_blame(
-        reader, TORC_FOREIGN, admin_reader_point(number),
-        "does not follow point %" PRIu64 ": one of the two is from another archive", number - 1);
+    return admin_reader_blame(reader, TORC_FOREIGN, admin_reader_point(number),
+                              admin_text("does not follow point %" PRIu64
+                                         ": one of the two is from another archive",
+                                         number - 1)
+                                  .text);
 }
 
 static enum torc_status walk_run(struct walk *walk)

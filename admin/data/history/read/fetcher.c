@@ -64,7 +64,7 @@ static void fetch_run(struct admin_fetcher *fetcher, struct admin_objects *objec
                                                                (size_t)fetch->size, &result->bytes)
                                      : admin_objects_get(objects, fetch->name.text, &result->bytes);
     if (result->status != ADMIN_OBJECTS_OK)
-        snprintf(result->failure, sizeof(result->failure), "%s", objects->failure);
+        result->failure = objects->failure;
     pthread_mutex_lock(&fetcher->mutex);
     fetch->step = FETCH_IS_DONE;
     pthread_cond_signal(&fetcher->has_result);

@@ -21,7 +21,7 @@ void admin_fetcher_free(struct admin_fetcher *fetcher); /* All lanes must be emp
 struct admin_fetched {
     enum admin_objects_status status;
     struct base_builder bytes;
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    struct admin_error failure;
 };
 
 struct admin_lane { /* All zero at first, except for `fetcher`. */

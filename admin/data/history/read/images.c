@@ -94,9 +94,9 @@ static enum torc_status object_open(struct reading *run, size_t at, const uint8_
 
 static enum torc_status blame_image(struct reading *run, size_t at, uint32_t vnode)
 {
-    return admin_reader_blame(run->reader, TORC_DAMAGED, run->state->objects.at[at],
-                              "does not have the rows of vnode %" PRIu32 " that its point lists",
-                              vnode);
+    return admin_reader_blame(
+        run->reader, TORC_DAMAGED, run->state->objects.at[at],
+        admin_text("does not have the rows of vnode %" PRIu32 " that its point lists", vnode).text);
 }
 
 /* Gives the rows that end in this object, and counts them. */
@@ -200,7 +200,8 @@ static enum torc_status objects_find(struct reading *run)
     if (admin_objects_list(run->reader->objects,
                            (struct admin_objects_query){.prefix = prefix.text}, take_name,
                            &finding) != ADMIN_OBJECTS_OK)
-        return admin_reader_store_failed(run->reader, run->reader->objects->failure);
+        return ADMIN_FAIL_AS(TORC_IO, &run->reader->failure, "%s",
+                             run->reader->objects->failure.text);
     return run->at > at ? finding.status
                         : admin_reader_blame(run->reader, TORC_NOT_FOUND, *object, "is missing");
 }

@@ -25,7 +25,7 @@ void admin_history_reader_free(struct admin_history_reader *reader)
 
 const char *admin_history_reader_failure(const struct admin_history_reader *reader)
 {
-    return reader->failure;
+    return reader->failure.text;
 }
 
 struct admin_history_object admin_history_reader_culprit(const struct admin_history_reader *reader)
@@ -39,23 +39,15 @@ bool admin_history_reader_met_foreign(const struct admin_history_reader *reader)
 }
 
 enum torc_status admin_reader_blame(struct admin_history_reader *reader, enum torc_status status,
-                                    struct admin_history_object culprit, const char *format, ...)
+                                    struct admin_history_object culprit, const char *flaw)
 {
     const struct admin_history_name name = culprit.size == 0
                                                ? admin_history_point_name(culprit.point)
                                                : admin_history_object_name(&culprit);
-    size_t size = (size_t)snprintf(reader->failure, sizeof(reader->failure), "%s/%s ",
-                                   reader->objects->location, name.text);
-    ADMIN_FORMAT_SIZED(reader->failure + size, sizeof(reader->failure) - size, format);
+    ADMIN_FAIL_INTO(&reader->failure, "%s/%s %s", reader->objects->location, name.text, flaw);
     reader->culprit = culprit;
     reader->met_foreign = status == TORC_FOREIGN;
     return reader->met_foreign ? TORC_DAMAGED : status;
-}
-
-enum torc_status admin_reader_store_failed(struct admin_history_reader *reader, const char *failure)
-{
-    ADMIN_STORE(reader->failure, "%s", failure);
-    return TORC_IO;
 }
 
 static enum torc_status fetched_check(struct admin_history_reader *reader,
@@ -66,7 +58,7 @@ static enum torc_status fetched_check(struct admin_history_reader *reader,
         return admin_reader_blame(reader, TORC_NOT_FOUND, object, "is missing");
     return fetched->status == ADMIN_OBJECTS_OK
                ? TORC_OK
-               : admin_reader_store_failed(reader, fetched->failure);
+               : ADMIN_FAIL_AS(TORC_IO, &reader->failure, "%s", fetched->failure.text);
 }
 
 enum torc_status admin_reader_open_point(struct admin_history_reader *reader, uint64_t number,
@@ -86,8 +78,9 @@ enum torc_status admin_reader_open_point(struct admin_history_reader *reader, ui
     if (status != TORC_OK)
         return admin_reader_blame(reader, status, place, "is damaged or truncated");
     if (ret_point->head.number != number)
-        return admin_reader_blame(reader, TORC_DAMAGED, place, "is a copy of point %" PRIu64,
-                                  ret_point->head.number);
+        return admin_reader_blame(
+            reader, TORC_DAMAGED, place,
+            admin_text("is a copy of point %" PRIu64, ret_point->head.number).text);
     return TORC_OK;
 }
 
@@ -96,9 +89,11 @@ enum torc_status admin_reader_check_size(struct admin_history_reader *reader,
 {
     if (size == object->size)
         return TORC_OK;
-    return admin_reader_blame(reader, TORC_DAMAGED, *object,
-                              "is %s: it has %" PRIu64 " bytes, and should have %" PRIu64,
-                              size < object->size ? "truncated" : "damaged", size, object->size);
+    return admin_reader_blame(
+        reader, TORC_DAMAGED, *object,
+        admin_text("is %s: it has %" PRIu64 " bytes, and should have %" PRIu64,
+                   size < object->size ? "truncated" : "damaged", size, object->size)
+            .text);
 }
 
 enum torc_status admin_reader_open_object(struct admin_history_reader *reader,

@@ -12,16 +12,13 @@ struct admin_history_reader {
     struct admin_fetcher *fetcher;
     struct admin_history_object culprit;
     bool met_foreign;
-    char failure[ADMIN_OBJECTS_LOCATION_SIZE + ADMIN_OBJECTS_FAILURE_SIZE];
+    struct admin_error failure;
 };
 
 /* Sets the failure to the culprit's path and the text, and returns `status`, but TORC_DAMAGED for TORC_FOREIGN.
  * A culprit of size 0 is a point. */
 enum torc_status admin_reader_blame(struct admin_history_reader *reader, enum torc_status status,
-                                    struct admin_history_object culprit, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
-enum torc_status admin_reader_store_failed(struct admin_history_reader *reader,
-                                           const char *failure);
+                                    struct admin_history_object culprit, const char *flaw);
 
 /* Takes the result of a caller's function. It leaves the failure alone, since that function may have used the reader. */
 static inline enum torc_status admin_reader_goes_on(bool goes_on)

@@ -43,7 +43,7 @@ static enum torc_status list(struct admin_history_reader *reader, struct admin_o
 {
     return admin_objects_list(reader->objects, query, take, listing) == ADMIN_OBJECTS_OK
                ? TORC_OK
-               : admin_reader_store_failed(reader, reader->objects->failure);
+               : ADMIN_FAIL_AS(TORC_IO, &reader->failure, "%s", reader->objects->failure.text);
 }
 
 /* Lists at most so many points behind listing->number. */
@@ -87,7 +87,7 @@ enum torc_status admin_history_poll_newest(struct admin_history_reader *reader, 
             return TORC_OK;
         }
         if (status != ADMIN_OBJECTS_OK)
-            return admin_reader_store_failed(reader, reader->objects->failure);
+            return ADMIN_FAIL_AS(TORC_IO, &reader->failure, "%s", reader->objects->failure.text);
     }
     return admin_history_read_newest(reader, known, ret_newest);
 }

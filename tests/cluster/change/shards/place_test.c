@@ -29,7 +29,7 @@ static struct cluster_map map;
 static struct cluster_map_node nodes[NODES];
 
 static struct cluster_map_group group;
-static char text[ADMIN_PLACE_TEXT_SIZE];
+static char text[ADMIN_TEXT_SIZE];
 
 static void answer(void *context, const struct mock_request *request)
 {
@@ -83,7 +83,7 @@ static enum torc_status place(unsigned timeout_ms)
     struct admin_change change = admin_change_level(2, false /* of_stored_data */);
     change.timeout_ms = timeout_ms;
     const struct admin_outcome outcome = admin_change_send(&map, change);
-    ADMIN_STORE(text, "%s", outcome.text);
+    ADMIN_STORE(text, "%s", outcome.why.text);
     return outcome.status;
 }
 

@@ -73,7 +73,7 @@ static void change_map(Torc__Wire__Place *place)
     CLUSTER_CHECK(admin_target_map(&target, &map) == 0);
     const struct admin_outcome outcome = admin_change_send(map, admin_change_of(place));
     if (outcome.status != TORC_OK)
-        cluster_fail("%s", outcome.text);
+        cluster_fail("%s", outcome.why.text);
     admin_map_free(map);
 }
 

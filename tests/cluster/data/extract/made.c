@@ -14,10 +14,11 @@
 
 int main(int argc, char **argv)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE], line[256];
+    struct admin_error failure;
+    char line[256];
     struct model model;
     TORC_ASSERT(argc == 2);
-    model_init(&model, admin_objects_directory(argv[1], true /* may_create */, failure), 1);
+    model_init(&model, admin_objects_directory(argv[1], true /* may_create */, &failure), 1);
     TORC_ASSERT(model.objects != NULL);
     while (fgets(line, sizeof(line), stdin) != NULL) {
         long numbers[7];

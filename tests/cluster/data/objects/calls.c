@@ -69,14 +69,15 @@ static enum admin_objects_status call(struct admin_objects *objects, const char 
 int main(int argc, char **argv)
 {
     static const char *const statuses[] = {"OK", "NOT_FOUND", "EXISTS", "FAILED", "UNKNOWN"};
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE], line[256];
+    struct admin_error failure;
+    char line[256];
     if (argc != 3)
         return 2;
     const struct admin_s3_times times = {10, 80, 120000, 120000,
                                          (uint32_t)strtoul(argv[2], NULL, 10)};
-    struct admin_objects *objects = admin_objects_s3(argv[1], times, failure);
+    struct admin_objects *objects = admin_objects_s3(argv[1], times, &failure);
     if (objects == NULL) {
-        puts(failure);
+        puts(failure.text);
         return 2;
     }
     objects->is_cancelled = is_cancelled;
@@ -86,7 +87,7 @@ int main(int argc, char **argv)
         is_signalled = false;
         enum admin_objects_status status = call(objects, line, &result);
         if (status != ADMIN_OBJECTS_OK)
-            printf("%s %s\n", statuses[status], objects->failure);
+            printf("%s %s\n", statuses[status], objects->failure.text);
         else
             printf("OK %.*s\n", (int)result.size, result.size > 0 ? (char *)result.data : "");
         fflush(stdout);

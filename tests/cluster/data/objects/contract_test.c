@@ -23,7 +23,7 @@ static void check(bool holds, int line)
     if (holds)
         return;
     fprintf(stderr, "line %d fails for %s; last failure: %s\n", line, store->location,
-            store->failure);
+            store->failure.text);
     exit(1);
 }
 
@@ -72,7 +72,7 @@ static void a_list_may_delete_what_it_shows(void)
 static void objects_come_back(void)
 {
     CHECK(admin_objects_get(store, "a/b/c", &seen) == ADMIN_OBJECTS_NOT_FOUND);
-    CHECK(strstr(store->failure, "/a/b/c is missing") != NULL);
+    CHECK(strstr(store->failure.text, "/a/b/c is missing") != NULL);
     OK(admin_objects_put_new(store, "a/b/c", base_bytes_text("one")));
     CHECK(admin_objects_put_new(store, "a/b/c", base_bytes_text("two")) == ADMIN_OBJECTS_EXISTS);
     CHECK(admin_objects_put_new(store, "a/b/c", base_bytes_text("one")) == ADMIN_OBJECTS_EXISTS);
@@ -262,8 +262,7 @@ static void check_all(struct admin_objects *objects)
 /* A put that was repeated after a stall may reach S3 once more, even after the object's delete, and objects.h allows
  * that. A new SeaweedFS can hold a put for 15 s, until it has made its volumes. The cases expect exact lists, so they
  * wait for each answer. faults.py tests stalls. */
-static struct admin_objects *open_patiently(const char *location,
-                                            char failure[ADMIN_OBJECTS_FAILURE_SIZE])
+static struct admin_objects *open_patiently(const char *location, struct admin_error *failure)
 {
     struct admin_s3_times times = ADMIN_S3_TIMES;
     times.stall_first_ms = times.stall_ms = times.patience_ms;
@@ -273,10 +272,12 @@ static struct admin_objects *open_patiently(const char *location,
 
 int main(int argc, char **argv)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE], dir[SCRATCH_PATH_SIZE];
-    struct admin_objects *objects = open_patiently(argc > 1 ? argv[1] : scratch_make(dir), failure);
+    struct admin_error failure;
+    char dir[SCRATCH_PATH_SIZE];
+    struct admin_objects *objects =
+        open_patiently(argc > 1 ? argv[1] : scratch_make(dir), &failure);
     if (objects == NULL) {
-        fprintf(stderr, "%s\n", failure);
+        fprintf(stderr, "%s\n", failure.text);
         return 1;
     }
     if (argc > 1)

@@ -202,7 +202,7 @@ static void order(struct test *test, unsigned round)
     place.set_targets = &set;
     const struct admin_outcome outcome = admin_change_send(map, admin_change_of(&place));
     if (outcome.status != TORC_OK)
-        cluster_fail("the map did not accept the targets: %s", outcome.text);
+        cluster_fail("the map did not accept the targets: %s", outcome.why.text);
     admin_map_free(map);
 }
 

@@ -9,6 +9,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         "command_test",
         "frame_test",
         "decision_test",
+        "error_test",
         "interrupt_test",
         "options_test",
         "progress_test",

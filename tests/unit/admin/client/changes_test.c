@@ -15,7 +15,7 @@ Test(changes, a_change_reaches_the_map, .timeout = 60)
     const struct admin_outcome outcome =
         admin_change_send(&view.map, admin_change_targets(&(uint32_t){0}, &(uint32_t){2}, 1, NULL));
     cr_assert(outcome.status == TORC_OK && outcome.has_answer && !outcome.is_repeated &&
-              outcome.text[0] == '\0');
+              outcome.why.text[0] == '\0');
     cr_assert_eq(mock.map->ring->targets[0], 2);
     cr_assert(mock.map->moves->paused && mock.map->moves->bytes_max == 5);
     admin_view_close(&view);
@@ -26,7 +26,7 @@ Test(changes, nothing_is_sent_without_a_map)
 {
     const struct admin_outcome outcome = admin_change_send(NULL, admin_change_unpin());
     cr_assert(outcome.status == TORC_TIMEOUT && !outcome.is_repeated);
-    cr_assert_str_eq(outcome.text, ADMIN_NO_MORE_ANSWERS);
+    cr_assert_str_eq(outcome.why.text, ADMIN_NO_MORE_ANSWERS);
 }
 
 Test(changes, an_edit_of_the_access_record_carries_keys_and_users)

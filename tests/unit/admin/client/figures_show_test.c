@@ -10,7 +10,7 @@ static struct admin_figures figures;
 static void begin(void)
 {
     told[2].load_span_ms = 0;
-    snprintf(usage.why_no_load, sizeof(usage.why_no_load), "vnode 2 has just moved");
+    usage.why_no_load = admin_text("vnode 2 has just moved");
     admin_figures_make(&usage, &map, &figures);
 }
 

@@ -57,7 +57,7 @@ Test(figures, without_a_table_nothing_is_known)
 {
     admin_figures_make(&(struct admin_ring_usage){0}, &map, &figures);
     cr_assert_not(figures.knows_any);
-    cr_assert_str_eq(figures.missing, "no node with the cluster map answers");
+    cr_assert_str_eq(figures.missing.text, "no node with the cluster map answers");
 }
 
 Test(figures, the_top_has_the_highest_first_and_no_empty_vnode)

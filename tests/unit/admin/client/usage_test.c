@@ -94,12 +94,12 @@ Test(admin_usage, a_moving_vnode_counts_once)
     tell(1, 1, 0, 1);
     make_table();
     cr_assert(usage.knows_bytes && !usage.knows_load && usage.load_span_ms == 10);
-    cr_assert_str_eq(usage.why_no_load,
+    cr_assert_str_eq(usage.why_no_load.text,
                      "node 2, which leads shard 2, has seen the load of vnode 1 for only 10 ms");
     tell(2, 2, 2, 2);
     make_table();
     cr_assert(!usage.knows_bytes && !usage.knows_load && usage.load_span_ms == 0);
-    cr_assert_str_eq(usage.why_no_bytes, "vnode 1 is on its way from shard 1 to another");
+    cr_assert_str_eq(usage.why_no_bytes.text, "vnode 1 is on its way from shard 1 to another");
 }
 
 /* Each round of answers has a vnode that has just arrived. Two rounds together have all loads. */
@@ -128,7 +128,7 @@ Test(admin_usage, gaps_are_explained)
     nodes[1].message.knows_bytes = false;
     make_table();
     cr_assert(!usage.knows_bytes && usage.knows_load && usage.vnodes[2].usage.bytes == 0);
-    cr_assert_str_eq(usage.why_no_bytes,
+    cr_assert_str_eq(usage.why_no_bytes.text,
                      "node 2, which leads shard 2, has not counted the shard's bytes yet");
 
     replies[1] = NULL;
@@ -138,5 +138,5 @@ Test(admin_usage, gaps_are_explained)
     nodes[2].reply.n_usage = 0;
     make_table();
     cr_assert(usage.vnodes[0].usage.bytes == 100);
-    cr_assert_str_eq(usage.why_no_load, "shard 2 has no leader that answers");
+    cr_assert_str_eq(usage.why_no_load.text, "shard 2 has no leader that answers");
 }

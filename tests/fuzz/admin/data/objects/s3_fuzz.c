@@ -39,13 +39,14 @@ static void read_location(struct base_bytes input)
 static void read_profile(struct base_bytes input)
 {
     static struct admin_s3_profile profile;
-    char path[32], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    char path[32];
+    struct admin_error failure;
     int fd = memfd_create("profiles", MFD_CLOEXEC);
     TORC_ASSERT(fd >= 0 && write(fd, input.data, input.size) == (ssize_t)input.size);
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     setenv("AWS_CONFIG_FILE", path, 1);
     setenv("AWS_SHARED_CREDENTIALS_FILE", path, 1);
-    if (admin_s3_profile_read(&profile, failure))
+    if (admin_s3_profile_read(&profile, &failure))
         TORC_ASSERT(strchr(profile.issuer.command, '\n') == NULL);
     close(fd);
 }

@@ -29,8 +29,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             first = at + 1;
         }
     }
-    const struct admin_effect effect = admin_effect_of(words, count, &out);
-    TORC_ASSERT((out.size > 0) == (effect.kind == ADMIN_EFFECT_REFUSED));
+    struct admin_error error = {};
+    const struct admin_effect effect = admin_effect_of(words, count, &error);
+    TORC_ASSERT((error.text[0] != '\0') == (effect.kind == ADMIN_EFFECT_REFUSED));
     static const struct admin_source_layout layout = {.count = 2};
     static const struct admin_exclusions exclusions = {sizeof("ka*"), "ka*"};
     const struct admin_source_command command = {words, count, 0};

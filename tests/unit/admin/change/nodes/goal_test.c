@@ -55,8 +55,8 @@ static void expect(uint32_t blocked, const char *text)
 {
     struct admin_goal_rest rest;
     admin_goal_rest(&view, &(struct admin_goal){.leaver = 1}, &rest);
-    cr_assert(rest.groups == 1 && rest.blocked == blocked && strstr(rest.text, text) != NULL, "%s",
-              rest.text);
+    cr_assert(rest.groups == 1 && rest.blocked == blocked && strstr(rest.why.text, text) != NULL,
+              "%s", rest.why.text);
 }
 
 /* Each cause is named with its command, the most basic one first. */
@@ -110,8 +110,8 @@ Test(admin_goal, a_replacement_that_was_called_off_blocks)
     group.replicas[0].fate = CLUSTER_STAYS;
     group.replica_count = 3;
     admin_goal_rest(&view, &goal, &rest);
-    cr_assert(rest.blocked == 1 && strstr(rest.text, "keeps its replica on node 1") != NULL, "%s",
-              rest.text);
+    cr_assert(rest.blocked == 1 && strstr(rest.why.text, "keeps its replica on node 1") != NULL,
+              "%s", rest.why.text);
 }
 
 Test(admin_goal, a_successor_that_votes_by_the_log_can_lead)

@@ -59,7 +59,7 @@ static void expect_reason(const char *text)
     admin_moves_read(&status, &moves);
     admin_moves_explain(&status, &moves, &reasons);
     cr_assert_eq(reasons.count, 1);
-    cr_assert_not_null(strstr(reasons.items[0], text), "%s", reasons.items[0]);
+    cr_assert_not_null(strstr(reasons.items[0].text, text), "%s", reasons.items[0].text);
     admin_moves_free(&moves);
 }
 
@@ -176,7 +176,7 @@ Test(moves, a_waiting_vnode_has_the_obstacle_of_those_before_it, .init = set_up)
         admin_moves_free(&moves);
         rows[0].obstacle = locked;
     }
-    cr_assert_str_eq(reasons.items[0], "vnode 0 from shard 1 to 2: a key is locked");
+    cr_assert_str_eq(reasons.items[0].text, "vnode 0 from shard 1 to 2: a key is locked");
 }
 
 /* A full disk holds moves up only if the node has a replica of their destination. */
@@ -185,11 +185,11 @@ Test(moves, full_disks_concern_destinations, .init = set_up)
     report.disk_full = 1;
     admin_moves_read(&status, &moves);
     admin_moves_explain_one(&status, &moves, &moves.items[2], &reasons);
-    cr_assert_not_null(strstr(reasons.items[0], "the disk of node 1 is full"));
+    cr_assert_not_null(strstr(reasons.items[0].text, "the disk of node 1 is full"));
     report.replica_count = 2;
     admin_moves_faults(&status, &moves, NULL, &reasons);
     for (size_t i = 0; i < reasons.count; i++)
-        cr_assert_null(strstr(reasons.items[i], "disk"));
+        cr_assert_null(strstr(reasons.items[i].text, "disk"));
     admin_moves_free(&moves);
 }
 

@@ -108,7 +108,7 @@ static enum admin_cut_outcome conclude(void)
     admin_instant_end(instant, now_us);
     while (step())
         continue;
-    return result->outcome;
+    return result->failure.kind;
 }
 
 static enum admin_cut_outcome take(bool yields)
@@ -120,14 +120,14 @@ static enum admin_cut_outcome take(bool yields)
 static void begin_until_released(void)
 {
     for (begin(true); sent[TORC__WIRE__BACKUP__STEP__RELEASE] == 0;)
-        cr_assert(step(), "%s", result->failure);
+        cr_assert(step(), "%s", result->failure.text);
 }
 
 /* A node keeps only four views, so each cut must leave nothing behind. */
 Test(admin_instant, cuts_follow_each_other)
 {
     for (int i = 0; i < 10; i++) {
-        cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure);
+        cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure.text);
         cr_assert_eq(result->shard_count, SHARDS);
         for (uint32_t at = 0; at < SHARDS; at++)
             cr_assert(result->leaders[at] == trio_leader(trio, result->shards[at]) &&
@@ -143,7 +143,7 @@ Test(admin_instant, a_late_node_fails_the_try_and_frees_the_others)
     cr_assert_eq(sent[TORC__WIRE__BACKUP__STEP__RELEASE], 0);
     cr_assert_leq(result->paused_us, (HOLD_MS + 3) * 1000);
     lost_step = -1;
-    cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure);
+    cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure.text);
 }
 
 /* The node has applied entries again before the tool knew that all others held. */
@@ -172,7 +172,8 @@ Test(admin_instant, a_replaced_leader_does_not_count)
     trio_isolate(trio, first_leader, true);
     trio_run(trio, 3000);
     cr_assert_eq(conclude(), ADMIN_CUT_FAILED);
-    cr_assert_not_null(strstr(result->failure, "changed its leader"), "%s", result->failure);
+    cr_assert_not_null(strstr(result->failure.text, "changed its leader"), "%s",
+                       result->failure.text);
 }
 
 /* The other voters may have elected another leader, of which this one knows nothing yet. */
@@ -182,7 +183,7 @@ Test(admin_instant, a_leader_needs_most_voters)
     for (uint32_t node = 1; node <= TRIO_NODES; node++)
         is_dead[node] = node != first_leader;
     cr_assert_eq(conclude(), ADMIN_CUT_FAILED);
-    cr_assert_str_eq(result->failure, "shard 1 has changed its leader");
+    cr_assert_str_eq(result->failure.text, "shard 1 has changed its leader");
 }
 
 /* It may have taken vnodes, and is in no view. */
@@ -191,7 +192,7 @@ Test(admin_instant, a_shard_that_was_added_fails_the_try)
     begin_until_check();
     trio_add_group(trio, SHARDS + 1);
     cr_assert_eq(conclude(), ADMIN_CUT_FAILED);
-    cr_assert_str_eq(result->failure, "a shard was added");
+    cr_assert_str_eq(result->failure.text, "a shard was added");
     trio_run(trio, 3000);
     cr_assert(take(true) == ADMIN_CUT_TAKEN && result->shard_count == SHARDS + 1);
 }
@@ -204,7 +205,7 @@ Test(admin_instant, a_dead_node_does_not_slow_later_cuts)
     cr_assert(take(true) == ADMIN_CUT_FAILED && sent[TORC__WIRE__BACKUP__STEP__HOLD] == 0);
     cr_assert(trio_run_until_serving(trio, 5000));
     uint64_t began_us = now_us;
-    cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure);
+    cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure.text);
     cr_assert_leq(now_us - began_us, 20000);
 }
 
@@ -227,7 +228,7 @@ Test(admin_instant, a_long_commit_skips_the_try)
     cr_assert(take(true) == ADMIN_CUT_LONG_COMMIT && sent[TORC__WIRE__BACKUP__STEP__HOLD] == 0);
     cr_assert(take(false) == ADMIN_CUT_LONG_COMMIT && sent[TORC__WIRE__BACKUP__STEP__HOLD] > 0);
     trio_run(trio, 3000);
-    cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure);
+    cr_assert_eq(take(true), ADMIN_CUT_TAKEN, "%s", result->failure.text);
 }
 
 /* The router is dead, so the part stays until its leader has asked about it. */
@@ -242,7 +243,7 @@ Test(admin_instant, no_node_holds_before_all_parts_of_rounds_have_gone)
     cr_assert(answer.status == WIRE_DONE && answer.size == 0);
     for (begin(true); now_us < (ROUND_STEP_PATIENCE_MS - 50) * 1000;)
         cr_assert(step() && sent[TORC__WIRE__BACKUP__STEP__HOLD] == 0);
-    cr_assert_eq(conclude(), ADMIN_CUT_TAKEN, "%s", result->failure);
+    cr_assert_eq(conclude(), ADMIN_CUT_TAKEN, "%s", result->failure.text);
 }
 
 Test(admin_instant, a_node_that_does_not_drain_fails_the_try_before_any_hold)

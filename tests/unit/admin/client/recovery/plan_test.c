@@ -10,14 +10,14 @@ static struct admin_recover_plan plan;
 
 static void expect_plan(void)
 {
-    cr_assert(admin_recover_plan_make(&survey, &wish, &plan), "%s", plan.text);
+    cr_assert(admin_recover_plan_make(&survey, &wish, &plan), "%s", plan.refusal.text);
 }
 
 static void expect_refusal(const char *code, const char *text)
 {
     cr_assert_not(admin_recover_plan_make(&survey, &wish, &plan));
-    cr_assert_str_eq(admin_recover_refusal_code(plan.refusal), code);
-    cr_assert_not_null(strstr(plan.text, text), "%s", plan.text);
+    cr_assert_str_eq(admin_recover_refusal_code(plan.refusal.kind), code);
+    cr_assert_not_null(strstr(plan.refusal.text, text), "%s", plan.refusal.text);
 }
 
 Test(plan, only_groups_without_a_majority_are_forced)

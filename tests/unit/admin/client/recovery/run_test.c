@@ -246,18 +246,18 @@ Test(run, a_second_run_finishes_what_the_first_has_begun)
     apply();
     expect_recovered(2);
     cr_assert_eq(begin(), ADMIN_RECOVER_REFUSED);
-    cr_assert_eq(admin_recover_run_plan(run)->refusal, ADMIN_RECOVER_ENDED);
+    cr_assert_eq(admin_recover_run_plan(run)->refusal.kind, ADMIN_RECOVER_ENDED);
 }
 
 Test(run, a_damaged_survivor_and_no_survivor_are_refused)
 {
     faults.status = TORC_DAMAGED;
     cr_assert_eq(begin(), ADMIN_RECOVER_REFUSED);
-    cr_assert_eq(admin_recover_run_plan(run)->refusal, ADMIN_RECOVER_UNFIT_SURVIVOR);
+    cr_assert_eq(admin_recover_run_plan(run)->refusal.kind, ADMIN_RECOVER_UNFIT_SURVIVOR);
     faults.status = TORC_OK;
     lost[3] = 1;
     lost[4] = 2;
     wish.lost_count = NODES;
     cr_assert_eq(begin(), ADMIN_RECOVER_REFUSED);
-    cr_assert_eq(admin_recover_run_plan(run)->refusal, ADMIN_RECOVER_NO_SURVIVOR);
+    cr_assert_eq(admin_recover_run_plan(run)->refusal.kind, ADMIN_RECOVER_NO_SURVIVOR);
 }

@@ -16,7 +16,8 @@ static struct admin_upgrade_options options;
 static struct admin_node_report reports[NODES];
 static struct cluster_map map;
 static struct cluster_map_node nodes[NODES];
-static char addresses[NODES][32], text[4096];
+static char addresses[NODES][32];
+static struct base_builder obstacles;
 
 /* Three nodes that support HIGH, in a cluster of the level LOW. */
 static void set_up(void)
@@ -49,14 +50,15 @@ static void set_up(void)
 
 static struct admin_upgrade_plan judge(void)
 {
-    return admin_upgrade_judge(&status, &options, text, sizeof(text));
+    obstacles.allocator = base_allocator_system();
+    return admin_upgrade_judge(&status, &options, &obstacles);
 }
 
 Test(upgrade, all_nodes_can_run_the_next_level, .init = set_up)
 {
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.from == LOW && plan.to == HIGH && !plan.held_up);
-    cr_assert_str_eq(text, "");
+    cr_assert_str_eq(admin_long_text(&obstacles), "");
 }
 
 /* A cluster at the highest level has nothing to do. */
@@ -66,7 +68,7 @@ Test(upgrade, a_raised_cluster_stays_as_it_is, .init = set_up)
     status.nodes[2].report = NULL; /* Then it does not matter whether all nodes answer. */
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.from == HIGH && plan.to == HIGH && !plan.held_up);
-    cr_assert_str_eq(text, "");
+    cr_assert_str_eq(admin_long_text(&obstacles), "");
 }
 
 /* A node that runs a version from before the levels has the lowest one. */
@@ -75,9 +77,10 @@ Test(upgrade, an_older_node_is_named, .init = set_up)
     reports[1].level_min = reports[1].level_max = reports[1].level = TORC_LEVEL_MIN;
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.from == LOW && plan.to == LOW && plan.held_up);
-    cr_assert_not_null(strstr(text, "node 2 at tcp://127.0.0.1:7002 runs torc 0.1.0, which knows "
-                                    "feature levels up to 1, and not level"));
-    cr_assert_null(strchr(text, '\n'));
+    cr_assert_not_null(strstr(admin_long_text(&obstacles),
+                              "node 2 at tcp://127.0.0.1:7002 runs torc 0.1.0, which knows "
+                              "feature levels up to 1, and not level"));
+    cr_assert_null(strchr(admin_long_text(&obstacles), '\n'));
 }
 
 /* The cluster gets the highest level that all of its nodes support. */
@@ -87,9 +90,9 @@ Test(upgrade, the_level_that_all_run_is_chosen, .init = set_up)
     reports[2].level_max = HIGH + 1;
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.from == LOW && plan.to == HIGH && plan.held_up);
-    cr_assert_not_null(strstr(text, "node 2"));
-    cr_assert_not_null(strstr(text, "\nnode 3"));
-    cr_assert_null(strstr(text, "node 1"));
+    cr_assert_not_null(strstr(admin_long_text(&obstacles), "node 2"));
+    cr_assert_not_null(strstr(admin_long_text(&obstacles), "\nnode 3"));
+    cr_assert_null(strstr(admin_long_text(&obstacles), "node 1"));
 }
 
 /* Nodes of this version serve at no level in between, and the tools would keep asking for an upgrade. */
@@ -104,7 +107,7 @@ Test(upgrade, an_old_cluster_is_raised_only_to_a_level_that_serves, .init = set_
     for (size_t i = 0; i < NODES; i++)
         reports[i].level_max = LOW - 3;
     cr_assert(judge().to == LOW - 3 && judge().held_up);
-    cr_assert_not_null(strstr(text, "install the newer torc"));
+    cr_assert_not_null(strstr(admin_long_text(&obstacles), "install the newer torc"));
 }
 
 /* Nothing is known about a node that does not answer, and a damaged node cannot mark its data. Only
@@ -117,16 +120,18 @@ Test(upgrade, silent_and_damaged_nodes_prevent_it, .init = set_up)
     reports[0].trouble = damaged;
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.to == LOW && plan.held_up);
-    cr_assert_not_null(strstr(text, "node 3 at tcp://127.0.0.1:7003 does not answer: start it"));
-    cr_assert_not_null(strstr(text, "--without 3"));
-    cr_assert_not_null(strstr(text, "node 1 at tcp://127.0.0.1:7001 takes part in nothing: its "
-                                    "state is damaged"));
+    cr_assert_not_null(strstr(admin_long_text(&obstacles),
+                              "node 3 at tcp://127.0.0.1:7003 does not answer: start it"));
+    cr_assert_not_null(strstr(admin_long_text(&obstacles), "--without 3"));
+    cr_assert_not_null(strstr(admin_long_text(&obstacles),
+                              "node 1 at tcp://127.0.0.1:7001 takes part in nothing: its "
+                              "state is damaged"));
     options.without[0] = 3;
     options.without[1] = 1;
     options.without_count = 2;
     plan = judge();
     cr_assert(plan.to == HIGH && !plan.held_up);
-    cr_assert_str_eq(text, "");
+    cr_assert_str_eq(admin_long_text(&obstacles), "");
 }
 
 /* An older router would go on serving without what the level promises. */
@@ -145,13 +150,14 @@ Test(upgrade, an_older_router_prevents_it_while_it_serves, .init = set_up)
     reports[0].routers = &table;
     struct admin_upgrade_plan plan = judge();
     cr_assert(plan.to == LOW && plan.held_up);
-    cr_assert_not_null(strstr(text, "the router at 10.0.0.1:7379 runs torc 0."));
+    cr_assert_not_null(
+        strstr(admin_long_text(&obstacles), "the router at 10.0.0.1:7379 runs torc 0."));
 
     row.state = WIRE_ROUTER_STOPPED;
-    cr_assert(judge().to == HIGH && text[0] == '\0');
+    cr_assert(judge().to == HIGH && admin_long_text(&obstacles)[0] == '\0');
     row.state = WIRE_ROUTER_SERVING;
     snprintf(version, sizeof(version), "0.%d.0", HIGH);
-    cr_assert(judge().to == HIGH && text[0] == '\0');
+    cr_assert(judge().to == HIGH && admin_long_text(&obstacles)[0] == '\0');
 }
 
 /* A wrong command line is refused before any node is asked. */

@@ -12,7 +12,7 @@ struct spy spy;
 
 static bool spy_passes(void)
 {
-    snprintf(spy.objects.failure, sizeof(spy.objects.failure), "the store is down");
+    ADMIN_FAIL_INTO(&spy.objects.failure, "the store is down");
     return ++spy.requests < spy.fails_from;
 }
 

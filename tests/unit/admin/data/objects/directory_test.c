@@ -12,14 +12,15 @@
 #include "admin/data/objects/objects.h"
 #include "tests/lib/scratch.h"
 
-static char dir[SCRATCH_PATH_SIZE], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+static char dir[SCRATCH_PATH_SIZE];
+static struct admin_error failure;
 static struct admin_objects *store;
 static const uint8_t large[1 << 16];
 
 static void begin(void)
 {
     cr_assert(chdir(scratch_make(dir)) == 0);
-    store = admin_objects_directory("store/", true, failure);
+    store = admin_objects_directory("store/", true, &failure);
     cr_assert_not_null(store);
 }
 
@@ -74,7 +75,7 @@ Test(directory, a_failed_put_leaves_nothing)
         admin_objects_put_new(store, "a/b", base_bytes_of(large, sizeof(large)));
     setrlimit(RLIMIT_FSIZE, &(struct rlimit){RLIM_INFINITY, RLIM_INFINITY});
     cr_assert(replaced == ADMIN_OBJECTS_FAILED && added == ADMIN_OBJECTS_FAILED);
-    cr_assert_str_eq(store->failure, "store/a/b cannot be written: File too large");
+    cr_assert_str_eq(store->failure.text, "store/a/b cannot be written: File too large");
     struct stat facts;
     cr_assert(stat("store/old", &facts) == 0 && facts.st_size == 1);
     cr_assert(count_of("store/*") == 1 && count_of("store/.draft*") == 0);
@@ -126,6 +127,6 @@ Test(directory, a_lost_directory_is_a_failure)
     cr_assert_eq(admin_objects_delete(store, "a"), ADMIN_OBJECTS_FAILED);
     cr_assert_eq(admin_objects_list(store, (struct admin_objects_query){0}, count_name, &count),
                  ADMIN_OBJECTS_FAILED);
-    cr_assert_null(admin_objects_directory("store", false, failure));
-    cr_assert_str_eq(failure, "store cannot be read: No such file or directory");
+    cr_assert_null(admin_objects_directory("store", false, &failure));
+    cr_assert_str_eq(failure.text, "store cannot be read: No such file or directory");
 }

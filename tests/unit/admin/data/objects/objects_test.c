@@ -31,7 +31,7 @@ Test(objects, the_probe_finds_an_ignored_condition)
     for (int i = 0; i < 2; i++) {
         calls.put = i == 0 ? put_always : put_and_refuse;
         cr_assert_eq(admin_objects_probe(store, "probe"), ADMIN_OBJECTS_FAILED);
-        cr_assert_not_null(strstr(store->failure, "ignores the condition"));
+        cr_assert_not_null(strstr(store->failure.text, "ignores the condition"));
         cr_assert_eq(admin_objects_get(store, "probe", &bytes), ADMIN_OBJECTS_NOT_FOUND);
     }
     admin_objects_close(store);
@@ -42,6 +42,6 @@ Test(objects, a_failure_names_the_object)
 {
     static struct admin_objects store;
     memset(store.location, 'x', sizeof(store.location) - 1);
-    admin_objects_fail(&store, ADMIN_OBJECTS_FAILED, "a/b", "is %s", "bad");
-    cr_assert_not_null(strstr(store.failure, "x/a/b is bad"));
+    cr_assert_eq(admin_objects_delete(&store, "a/.b"), ADMIN_OBJECTS_FAILED);
+    cr_assert_not_null(strstr(store.failure.text, "x/a/.b is no valid name of an object"));
 }

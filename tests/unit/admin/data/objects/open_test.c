@@ -17,13 +17,14 @@ Test(open, only_a_url_is_remote)
 /* Only a writer makes a directory, and an unknown scheme never becomes one. */
 Test(open, only_a_writer_makes_a_directory)
 {
-    char dir[SCRATCH_PATH_SIZE], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+    char dir[SCRATCH_PATH_SIZE];
+    struct admin_error failure;
     cr_assert(chdir(scratch_make(dir)) == 0);
-    cr_assert_null(admin_objects_open("new", false, failure));
-    cr_assert_null(admin_objects_open("new/deeper", true, failure));
-    cr_assert_null(admin_objects_open("gs://bucket", true, failure));
-    cr_assert_not_null(strstr(failure, "s3://BUCKET/PREFIX"));
-    struct admin_objects *store = admin_objects_open("new", true, failure);
+    cr_assert_null(admin_objects_open("new", false, &failure));
+    cr_assert_null(admin_objects_open("new/deeper", true, &failure));
+    cr_assert_null(admin_objects_open("gs://bucket", true, &failure));
+    cr_assert_not_null(strstr(failure.text, "s3://BUCKET/PREFIX"));
+    struct admin_objects *store = admin_objects_open("new", true, &failure);
     cr_assert(store != NULL && access("new", F_OK) == 0);
     admin_objects_close(store);
     scratch_remove(dir);

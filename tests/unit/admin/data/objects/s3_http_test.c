@@ -30,7 +30,7 @@ Test(s3_http, sends_are_counted)
     cr_assert(listen(server, 1) == 0);
     admin_s3_http_send(http, &owner, &profile, &request, &result);
     cr_assert(result.ending == ADMIN_S3_BROKEN && result.send_count == 1);
-    cr_assert_str_eq(result.reason, "the transfer has stalled");
+    cr_assert_str_eq(result.reason.text, "the transfer has stalled");
     admin_s3_http_free(http);
     close(server);
 }

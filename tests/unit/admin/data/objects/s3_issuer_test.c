@@ -12,5 +12,5 @@ Test(s3_issuer, a_command_inherits_no_ignored_signal)
     struct admin_s3_result result;
     signal(SIGPIPE, SIG_IGN);
     cr_assert_not(admin_s3_issuer_ask(&owner, &profile, &grant, &result));
-    cr_assert_str_eq(result.reason, "credential_process has died of signal 13");
+    cr_assert_str_eq(result.reason.text, "credential_process has died of signal 13");
 }

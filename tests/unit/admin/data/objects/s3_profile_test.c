@@ -8,7 +8,8 @@
 
 #include "tests/lib/scratch.h"
 
-static char dir[SCRATCH_PATH_SIZE], failure[ADMIN_OBJECTS_FAILURE_SIZE];
+static char dir[SCRATCH_PATH_SIZE];
+static struct admin_error failure;
 static struct admin_s3_profile profile;
 
 static void begin(void)
@@ -39,7 +40,7 @@ TestSuite(s3_profile, .init = begin, .fini = end);
 static void expect(const char *key_id, const char *secret, const char *token, const char *region,
                    const char *endpoint)
 {
-    cr_assert(admin_s3_profile_read(&profile, failure), "%s", failure);
+    cr_assert(admin_s3_profile_read(&profile, &failure), "%s", failure.text);
     cr_assert_str_eq(profile.credentials.key_id, key_id);
     cr_assert_str_eq(profile.credentials.secret, secret);
     cr_assert_str_eq(profile.credentials.token, token);
@@ -93,15 +94,17 @@ Test(s3_profile, issuers_stand_in_for_keys)
     scratch_write(".aws", "config",
                   "[profile run]\ncredential_process = get keys\n[profile pod]\nrole_arn = role\n"
                   "[profile other]\n");
-    cr_assert(admin_s3_profile_read(&profile, failure) && !admin_s3_has_issuer(&profile));
+    cr_assert(admin_s3_profile_read(&profile, &failure) && !admin_s3_has_issuer(&profile));
     setenv("AWS_PROFILE", "run", 1);
-    cr_assert(admin_s3_profile_read(&profile, failure) &&
+    cr_assert(admin_s3_profile_read(&profile, &failure) &&
               strcmp(profile.issuer.command, "get keys") == 0);
     setenv("AWS_PROFILE", "pod", 1);
-    cr_assert(admin_s3_profile_read(&profile, failure) && strcmp(profile.issuer.role, "role") == 0);
+    cr_assert(admin_s3_profile_read(&profile, &failure) &&
+              strcmp(profile.issuer.role, "role") == 0);
     cr_assert_str_eq(profile.issuer.endpoint, "http://127.0.0.1:1");
     setenv("AWS_PROFILE", "other", 1);
-    cr_assert(!admin_s3_profile_read(&profile, failure) && strstr(failure, "needs a role") != NULL);
+    cr_assert(!admin_s3_profile_read(&profile, &failure) &&
+              strstr(failure.text, "needs a role") != NULL);
 }
 
 /* A failure says what is wrong, and quotes no value. */
@@ -124,16 +127,17 @@ Test(s3_profile, bad_values_are_refused)
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         setenv(cases[i][0], cases[i][1], 1);
-        cr_assert_not(admin_s3_profile_read(&profile, failure), "%s", cases[i][1]);
-        cr_assert(strstr(failure, cases[i][2]) != NULL && strstr(failure, "SECRET ") == NULL &&
-                      strstr(failure, ".test") == NULL,
-                  "%s", failure);
+        cr_assert_not(admin_s3_profile_read(&profile, &failure), "%s", cases[i][1]);
+        cr_assert(strstr(failure.text, cases[i][2]) != NULL &&
+                      strstr(failure.text, "SECRET ") == NULL &&
+                      strstr(failure.text, ".test") == NULL,
+                  "%s", failure.text);
         unsetenv(cases[i][0]);
     }
     setenv("AWS_ACCESS_KEY_ID", "ID", 1);
     setenv("AWS_SECRET_ACCESS_KEY", "secret", 1);
     setenv("AWS_SESSION_TOKEN", "token\r\nanother: header", 1);
-    cr_assert_not(admin_s3_profile_read(&profile, failure));
+    cr_assert_not(admin_s3_profile_read(&profile, &failure));
 }
 
 #define KEYS "aws_access_key_id = ID\naws_secret_access_key = SECRET\n"
@@ -164,13 +168,14 @@ Test(s3_profile, no_value_is_cut)
     static char text[1 << 17];
     snprintf(text, sizeof(text), "[default]\n" KEYS "aws_session_token = %016000d\n", 1);
     scratch_write(".aws", "credentials", text);
-    cr_assert(admin_s3_profile_read(&profile, failure), "%s", failure);
+    cr_assert(admin_s3_profile_read(&profile, &failure), "%s", failure.text);
     cr_assert_eq(strlen(profile.credentials.token), 16000);
     snprintf(text, sizeof(text), "[default]\n" KEYS "# %070000d\n", 1);
     scratch_write(".aws", "credentials", text);
-    cr_assert(!admin_s3_profile_read(&profile, failure) && strstr(failure, "line 4 of") != NULL);
+    cr_assert(!admin_s3_profile_read(&profile, &failure) &&
+              strstr(failure.text, "line 4 of") != NULL);
     scratch_write(".aws", "credentials", "[default]\r\ncredential_process = a; b 'c #1' # why\r\n");
-    cr_assert(admin_s3_profile_read(&profile, failure), "%s", failure);
+    cr_assert(admin_s3_profile_read(&profile, &failure), "%s", failure.text);
     cr_assert_str_eq(profile.issuer.command, "a; b 'c #1' # why");
 }
 
@@ -205,8 +210,9 @@ Test(s3_profile, nothing_that_matters_is_skipped)
     for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(cases[0]); i++) {
         scratch_write(".aws", "credentials", i % 2 == 0 ? cases[i / 2][0] : "");
         scratch_write(".aws", "config", i % 2 == 1 ? cases[i / 2][0] : "");
-        cr_expect(!admin_s3_profile_read(&profile, failure) &&
-                      strstr(failure, cases[i / 2][1]) != NULL && strstr(failure, "SECRET") == NULL,
+        cr_expect(!admin_s3_profile_read(&profile, &failure) &&
+                      strstr(failure.text, cases[i / 2][1]) != NULL &&
+                      strstr(failure.text, "SECRET") == NULL,
                   "%s: %s", cases[i / 2][0], failure);
     }
 }

@@ -27,11 +27,10 @@ Test(s3_verdict, credentials_are_not_quoted)
                                                             "token/+/ghijklmnop"};
     static const struct admin_s3_error errors[] = {
         {"ID1", "no ID1", ""}, {"", "...456789ab...", ""}, {"", "token%2F%2B%2Fghijklmnop", ""}};
-    char reason[ADMIN_S3_REASON_SIZE];
     for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
-        admin_s3_explain(&(struct admin_s3_result){.status = 403}, &errors[i], &credentials,
-                         reason);
-        cr_assert_str_eq(reason, "HTTP 403");
+        struct admin_text reason =
+            admin_s3_explain(&(struct admin_s3_result){.status = 403}, &errors[i], &credentials);
+        cr_assert_str_eq(reason.text, "HTTP 403");
     }
 }
 
@@ -42,10 +41,9 @@ Test(s3_verdict, a_refusal_points_at_quotes)
                                                       {"\"id\"", "secret", ""},
                                                       {"id", "'secret'", ""},
                                                       {"id", "s", "\"t\""}};
-    char reason[ADMIN_S3_REASON_SIZE];
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
-        admin_s3_explain(&(struct admin_s3_result){.status = 403},
-                         &(struct admin_s3_error){.code = ""}, &all[i], reason);
-        cr_assert_eq(strstr(reason, "quotes") != NULL, i > 0, "%s", reason);
+        struct admin_text reason = admin_s3_explain(&(struct admin_s3_result){.status = 403},
+                                                    &(struct admin_s3_error){.code = ""}, &all[i]);
+        cr_assert_eq(strstr(reason.text, "quotes") != NULL, i > 0, "%s", reason.text);
     }
 }

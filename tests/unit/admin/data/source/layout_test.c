@@ -10,7 +10,7 @@
 
 static struct mock *mock;
 static struct admin_source_layout layout, before;
-static struct admin_text error;
+static struct admin_error error;
 
 static void start(void)
 {

@@ -46,8 +46,8 @@ Test(link, errors_name_the_remedy)
         struct admin_source_reply reply;
         mock_on(mock, "CONFIG", MOCK_HANGS_UP, cases[i].reply);
         cr_assert_eq(admin_source_ask(link, &reply, "CONFIG GET x"), cases[i].status, "%zu", i);
-        cr_assert(strstr(admin_source_link_error(link), cases[i].advice) != NULL, "%s",
-                  admin_source_link_error(link));
+        cr_assert(strstr(admin_source_link_error(link).text, cases[i].advice) != NULL, "%s",
+                  admin_source_link_error(link).text);
         admin_source_link_close(link);
     }
 }
@@ -58,7 +58,7 @@ Test(link, no_error_has_the_password)
     static const char *const replies[] = {
         "-ERR unknown command 'AUTH', with args beginning with: 'secret'\r\n", "-ERR secret\r\n",
         "-WRONGPASS secret\r\n", "secret\r\n"};
-    struct admin_text error;
+    struct admin_error error;
     struct mock *mock = mock_start();
     struct admin_source_link *link = NULL;
     snprintf(mock_source(mock)->user, ADMIN_SOURCE_USER_SIZE, "mover");
@@ -75,7 +75,7 @@ Test(link, no_error_has_the_password)
 /* A server that says nothing holds up neither a deadline nor the end of the tool. */
 Test(link, waits_end)
 {
-    struct admin_text error;
+    struct admin_error error;
     struct admin_source_link *link = NULL;
     int cancel_fd = eventfd(0, 0);
     cr_assert_eq(admin_source_link_open(mock_source(mock_start()), cancel_fd, &error, &link),

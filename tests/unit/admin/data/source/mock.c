@@ -114,7 +114,7 @@ struct admin_source *mock_source(struct mock *mock)
 
 struct admin_source_link *mock_link(struct mock *mock)
 {
-    struct admin_text error;
+    struct admin_error error;
     struct admin_source_link *link = NULL;
     enum torc_status status = admin_source_link_open(&mock->source, -1, &error, &link);
     TORC_ASSERT(status == TORC_OK);

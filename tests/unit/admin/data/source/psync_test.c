@@ -32,7 +32,7 @@ static enum torc_status run(struct mock *mock, enum mock_manner manner, const ch
     while (status == TORC_OK && admin_source_link_input(link).size == 0)
         status = admin_source_link_fill(link, 30000);
     cr_assert(status != TORC_OK || base_slice_is(admin_source_link_input(link), "*"));
-    snprintf(said, sizeof(said), "%s", admin_source_link_error(link));
+    snprintf(said, sizeof(said), "%s", admin_source_link_error(link).text);
     admin_source_link_close(link);
     return status;
 }

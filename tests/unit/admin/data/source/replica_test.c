@@ -15,7 +15,7 @@
 #define FULL "+FULLRESYNC " ID_A " 100\r\n"
 
 static char dir[SCRATCH_PATH_SIZE];
-static struct admin_text error;
+static struct admin_error error;
 static struct admin_source_replica *replica;
 static struct admin_source_state state;
 static struct mock *mock;

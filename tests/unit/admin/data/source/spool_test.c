@@ -14,7 +14,7 @@
 enum { START = 1000, SIZE_MAX_SMALL = 16 * 200 };
 
 static char dir[SCRATCH_PATH_SIZE];
-static struct admin_text error;
+static struct admin_error error;
 static struct admin_source_spool *spool;
 
 static void setup(void)

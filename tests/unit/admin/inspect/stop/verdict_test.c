@@ -70,8 +70,8 @@ static void expect(const char *nodes, enum admin_stop_answer answer, const char 
     for (; *nodes != '\0'; nodes++)
         subject.nodes[subject.node_count++] = (uint32_t)(*nodes - '0');
     admin_stop_judge(&view, &routers, &marks, &subject, &verdict);
-    cr_assert_eq(verdict.answer, answer, "%s", verdict.text);
-    cr_assert_not_null(strstr(verdict.text, words), "%s", verdict.text);
+    cr_assert_eq(verdict.answer, answer, "%s", verdict.why.text);
+    cr_assert_not_null(strstr(verdict.why.text, words), "%s", verdict.why.text);
 }
 
 static void take_down(uint32_t node)

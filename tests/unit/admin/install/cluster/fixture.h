@@ -51,9 +51,8 @@ static inline uint64_t hash_of(const char *path)
 
 static inline void invite_load(const char *path, struct admin_invite *ret_invite)
 {
-    char error[NET_KEY_ERROR_SIZE];
     FILE *in = fopen(path, "re");
-    cr_assert(in != NULL && admin_invite_read(in, error, ret_invite));
+    cr_assert(in != NULL && admin_invite_read(in, NULL /* error */, ret_invite));
     fclose(in);
 }
 

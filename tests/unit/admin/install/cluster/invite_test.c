@@ -11,7 +11,7 @@
 
 static struct net_small_file text;
 static struct admin_invite invite, other;
-static char error[NET_KEY_ERROR_SIZE];
+static struct admin_error error;
 
 static void profile_make(void)
 {
@@ -22,9 +22,9 @@ static void profile_make(void)
 
 static bool parse_file(const char *path, struct admin_invite *ret_invite)
 {
-    cr_assert_eq(net_small_file_read(path, error, &text), TORC_OK);
+    cr_assert_eq(net_small_file_read(path, error.text, &text), TORC_OK);
     cr_assert_eq(text.mode, 0600);
-    return admin_invite_parse(base_bytes_of(text.bytes, text.size), error, ret_invite);
+    return admin_invite_parse(base_bytes_of(text.bytes, text.size), &error, ret_invite);
 }
 
 /* Each file arrives as the profile has it. Routers get no cluster key, and no machine the other secrets. */
@@ -35,14 +35,14 @@ Test(admin_invite, has_the_files_of_a_machine_and_no_others)
     cr_assert(parse_file("prod/invite-router", &other) && parse_file("prod/invite", &invite));
     cr_assert(chdir("prod") == 0 && invite.cluster.seed_count == 3 && invite.made_ms > 0);
     for (enum admin_invite_file i = 0; i < ADMIN_INVITE_FILES; i++) {
-        cr_assert_eq(net_small_file_read(admin_invite_names[i], error, &file), TORC_OK);
+        cr_assert_eq(net_small_file_read(admin_invite_names[i], error.text, &file), TORC_OK);
         cr_assert(base_bytes_equal(admin_invite_content(&invite, i),
                                    base_bytes_of(file.bytes, file.size)));
         cr_assert_eq(other.files[i].size, i == ADMIN_INVITE_CLUSTER_KEY ? 0 : file.size);
     }
     static const char *const secrets[] = {"password", "admin.key", "ca.key"};
     for (size_t i = 0; i < 3; i++) {
-        cr_assert_eq(net_small_file_read(secrets[i], error, &file), TORC_OK);
+        cr_assert_eq(net_small_file_read(secrets[i], error.text, &file), TORC_OK);
         cr_assert_eq(file.mode, 0600);
         cr_assert_null(memmem(text.bytes, text.size, file.bytes + file.size - 60, 30));
     }
@@ -57,7 +57,7 @@ Test(admin_invite, survives_a_paste)
     for (const uint8_t *at = memchr(text.bytes, '=', text.size); at < text.bytes + text.size; at++)
         base_builder_format(&pasted, *at == '\n' ? " \r\n\r%c" : "%c", *at);
     base_builder_text(&pasted, "$ exit");
-    cr_assert(admin_invite_parse(base_builder_bytes(&pasted), error, &other), "%s", error);
+    cr_assert(admin_invite_parse(base_builder_bytes(&pasted), &error, &other), "%s", error.text);
     for (enum admin_invite_file i = 0; i < ADMIN_INVITE_FILES; i++)
         cr_assert(
             base_bytes_equal(admin_invite_content(&invite, i), admin_invite_content(&other, i)));
@@ -70,9 +70,9 @@ Test(admin_invite, is_refused_if_cut_or_changed)
     cr_assert(parse_file("prod/invite", &invite));
     size_t begin = (size_t)((uint8_t *)memchr(text.bytes, '=', text.size) - text.bytes);
     for (size_t at = begin; at < text.size - 1; at += 7) {
-        cr_assert_not(admin_invite_parse(base_bytes_of(text.bytes, at), error, &other));
+        cr_assert_not(admin_invite_parse(base_bytes_of(text.bytes, at), &error, &other));
         text.bytes[at] ^= 1;
-        cr_assert_not(admin_invite_parse(base_bytes_of(text.bytes, text.size), error, &other));
+        cr_assert_not(admin_invite_parse(base_bytes_of(text.bytes, text.size), &error, &other));
         text.bytes[at] ^= 1;
     }
 }
@@ -92,7 +92,7 @@ Test(admin_invite, is_not_written_with_a_cluster_key_that_is_not_listed)
 /* Rewrites the file with a byte order mark and CRLF. */
 static void save_as_windows(const char *path)
 {
-    cr_assert_eq(net_small_file_read(path, error, &text), TORC_OK, "%s", error);
+    cr_assert_eq(net_small_file_read(path, error.text, &text), TORC_OK, "%s", error.text);
     FILE *file = fopen(path, "we");
     fputs("\xef\xbb\xbf", file);
     for (size_t i = 0; i < text.size; i++)
@@ -111,9 +111,10 @@ Test(admin_invite, all_files_of_a_profile_may_come_from_another_system)
     cr_assert(admin_password_read("prod/password", before));
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
         save_as_windows(paths[i]);
-    cr_assert(parse_file("prod/invite", &invite), "%s", error);
-    cr_assert_eq(net_key_file_read("prod/admin.key", error, &pair), TORC_OK, "%s", error);
-    cr_assert_eq(net_cluster_file_read("prod/cluster.yaml", error, &cluster), TORC_OK, "%s", error);
+    cr_assert(parse_file("prod/invite", &invite), "%s", error.text);
+    cr_assert_eq(net_key_file_read("prod/admin.key", error.text, &pair), TORC_OK, "%s", error.text);
+    cr_assert_eq(net_cluster_file_read("prod/cluster.yaml", error.text, &cluster), TORC_OK, "%s",
+                 error.text);
     cr_assert_eq(cluster.seed_count, 3);
     cr_assert(admin_password_read("prod/password", after));
     cr_assert_str_eq(after, before);
@@ -133,11 +134,11 @@ Test(admin_invite, the_tags_of_retired_secrets_are_optional)
     for (uint64_t tag = 1; tag <= ADMIN_RETIRED_MAX + 1; tag++)
         admin_retired_add(&invite.retired, tag);
     admin_invite_write(&invite, &out);
-    cr_assert(admin_invite_parse(base_builder_bytes(&out), error, &other));
+    cr_assert(admin_invite_parse(base_builder_bytes(&out), &error, &other));
     cr_assert(other.retired.count == ADMIN_RETIRED_MAX && other.retired.tags[0] == 2);
     const uint8_t *first = memmem(out.data, out.size, "== cluster.yaml", strlen("== cluster.yaml"));
-    cr_assert(admin_invite_parse(base_bytes_of(first, out.size - (size_t)(first - out.data)), error,
-                                 &other));
+    cr_assert(admin_invite_parse(base_bytes_of(first, out.size - (size_t)(first - out.data)),
+                                 &error, &other));
     cr_assert_eq(other.retired.count, 0);
     base_builder_fini(&out);
 }

@@ -31,7 +31,8 @@
 
 enum { WAIT_MS = 20000, TEXT_SIZE = 8192 };
 
-static char scratch[SCRATCH_PATH_SIZE], dir[SCRATCH_PATH_SIZE + 8], reason[4096];
+static char scratch[SCRATCH_PATH_SIZE], dir[SCRATCH_PATH_SIZE + 8];
+static struct base_builder reason;
 static struct admin_map_spec spec;
 static pid_t child;
 static int child_log;
@@ -123,14 +124,16 @@ static enum admin_renew_outcome renew(void)
 {
     admin_has_yes = true;
     const struct admin_renew_options options = {.deadline_ms = admin_now_ms() + WAIT_MS};
-    reason[0] = '\0';
-    return admin_renew(&spec, &options, reason, sizeof(reason));
+    reason.allocator = base_allocator_system();
+    reason.size = 0;
+    return admin_renew(&spec, &options, &reason);
 }
 
 static int init(void)
 {
+    reason.allocator = base_allocator_system();
     return admin_init_send(&spec, &(struct admin_sending){.deadline_ms = admin_now_ms() + WAIT_MS},
-                           reason, sizeof(reason));
+                           &reason);
 }
 
 /* A node without a map has nothing to give up. After a node has given its map up, it is as if just
@@ -138,22 +141,22 @@ static int init(void)
 TEST_BODY(renew, a_node_gives_its_map_up, set_up, tear_down)
 {
     cr_assert_eq(renew(), ADMIN_RENEW_UNFIT);
-    cr_assert_str_eq(reason, "");
-    cr_assert_eq(init(), 0, "%s", reason);
+    cr_assert_str_eq(admin_long_text(&reason), "");
+    cr_assert_eq(init(), 0, "%s", admin_long_text(&reason));
     spec.shard_count = 2;
     cr_assert_eq(init(), 1);
-    cr_assert_eq(renew(), ADMIN_RENEW_DONE, "%s", reason);
+    cr_assert_eq(renew(), ADMIN_RENEW_DONE, "%s", admin_long_text(&reason));
     cr_assert_neq(spec.made_ms, 0);
     cr_assert_eq(renew(), ADMIN_RENEW_UNFIT);
-    cr_assert_eq(init(), 0, "%s", reason);
+    cr_assert_eq(init(), 0, "%s", admin_long_text(&reason));
 }
 
 /* A node with another storage id than the given one keeps its map. */
 TEST_BODY(renew, another_storage_is_left_alone, set_up, tear_down)
 {
-    cr_assert_eq(init(), 0, "%s", reason);
+    cr_assert_eq(init(), 0, "%s", admin_long_text(&reason));
     spec.nodes[0].storage.bytes[3] ^= 1;
     cr_assert_eq(renew(), ADMIN_RENEW_UNFIT);
     spec.nodes[0].storage.bytes[3] ^= 1;
-    cr_assert_eq(init(), 0, "%s", reason);
+    cr_assert_eq(init(), 0, "%s", admin_long_text(&reason));
 }

@@ -16,7 +16,8 @@ static struct admin_map_spec spec = {
     .vnode_count = 16,
     .feature_level = TORC_LEVEL_MAX};
 static struct admin_saved saved;
-static char dir[SCRATCH_PATH_SIZE], text[1024];
+static char dir[SCRATCH_PATH_SIZE];
+static struct admin_error error;
 
 static bool save(const char *profile)
 {
@@ -25,7 +26,7 @@ static bool save(const char *profile)
     cr_assert_null(admin_map_make(&spec, &map));
     admin_first_map_encode(map, 77, &first);
     admin_map_free(map);
-    bool is_saved = admin_saved_write(profile, base_builder_bytes(&first), text, sizeof(text));
+    bool is_saved = admin_saved_write(profile, base_builder_bytes(&first), &error);
     base_builder_fini(&first);
     return is_saved;
 }
@@ -59,5 +60,5 @@ Test(saved, a_foreign_or_damaged_file_is_not_taken_for_none)
     cr_assert(admin_saved_exists(dir));
     scratch_remove(dir);
     cr_assert_not(save(dir));
-    cr_assert_not_null(strstr(text, "No node has changed"), "%s", text);
+    cr_assert_not_null(strstr(error.text, "No node has changed"), "%s", error.text);
 }

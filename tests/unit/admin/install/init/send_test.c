@@ -17,19 +17,20 @@ Test(send, no_answer_is_an_error_that_names_the_node)
     static struct admin_map_spec spec = {
         .node_count = 1, .shard_count = 1, .replica_count = 1, .vnode_count = 16};
     unsigned asked = 0;
-    char reason[512];
+    struct base_builder reason = base_builder_empty(base_allocator_system());
     spec.nodes[0] =
         (struct cluster_map_node){.id = 7, .storage = {{7}}, .address = "tcp://127.0.0.1:1"};
-    cr_assert_eq((admin_init_send(&spec, &(struct admin_sending){.deadline_ms = admin_now_ms()},
-                                  reason, sizeof(reason))),
-                 1);
-    cr_assert_str_eq(reason, "node 7 at tcp://127.0.0.1:1: does not answer");
+    cr_assert_eq(
+        (admin_init_send(&spec, &(struct admin_sending){.deadline_ms = admin_now_ms()}, &reason)),
+        1);
+    cr_assert_str_eq(admin_long_text(&reason), "node 7 at tcp://127.0.0.1:1: does not answer");
     uint64_t deadline_ms = admin_now_ms() + 60000;
     cr_assert_eq(
         (admin_init_send(
             &spec,
             &(struct admin_sending){.deadline_ms = deadline_ms, .stop = always, .context = &asked},
-            reason, sizeof(reason))),
+            &reason)),
         1);
     cr_assert_eq(asked, 1);
+    base_builder_fini(&reason);
 }

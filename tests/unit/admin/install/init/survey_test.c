@@ -4,17 +4,19 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/text.h"
 #include "lib/base/version.h"
 
 enum { NODES = 3 };
 
 static struct admin_map_spec spec;
 static struct admin_survey_answer answers[NODES];
-static char text[2048];
+static struct base_builder reason;
 
 /* Three nodes that answer exactly as the operator's spec says. */
 static void fill(void)
 {
+    reason.allocator = base_allocator_system();
     memset(&spec, 0, sizeof(spec));
     spec.cluster.bytes[0] = 0xcc;
     spec.node_count = NODES;
@@ -32,14 +34,14 @@ static void fill(void)
 
 static enum admin_survey_verdict judge(void)
 {
-    return admin_survey_judge(&spec, answers, text, sizeof(text));
+    return admin_survey_judge(&spec, answers, &reason);
 }
 
 Test(survey, nodes_that_are_as_given_fit)
 {
     fill();
     cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
-    cr_assert_str_eq(text, "");
+    cr_assert_str_eq(admin_long_text(&reason), "");
 }
 
 /* The cluster begins with the highest feature level that all of its nodes run. */
@@ -62,17 +64,20 @@ Test(survey, a_program_or_a_cluster_below_the_served_level_is_refused)
     fill();
     answers[0].level_max = answers[2].level_max = TORC_LEVEL_SERVED;
     answers[1].status = TORC_TIMEOUT;
-    cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    cr_assert_not(admin_survey_has_old_node(&spec, answers, &reason));
     answers[2].level_max--;
-    cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
-    cr_assert(strstr(text, "node 3 at") && strstr(text, "Start a newer"), "%s", text);
+    cr_assert(admin_survey_has_old_node(&spec, answers, &reason));
+    cr_assert(strstr(admin_long_text(&reason), "node 3 at") &&
+                  strstr(admin_long_text(&reason), "Start a newer"),
+              "%s", admin_long_text(&reason));
     answers[2].level_max = TORC_LEVEL_MAX;
     answers[2].initialised = true;
     answers[2].level = TORC_LEVEL_SERVED - 1;
-    cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
-    cr_assert_not_null(strstr(text, "`torc-admin upgrade`"), "%s", text);
+    cr_assert(admin_survey_has_old_node(&spec, answers, &reason));
+    cr_assert_not_null(strstr(admin_long_text(&reason), "`torc-admin upgrade`"), "%s",
+                       admin_long_text(&reason));
     answers[2].level = TORC_LEVEL_SERVED;
-    cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    cr_assert_not(admin_survey_has_old_node(&spec, answers, &reason));
 }
 
 /* Each of two swapped addresses is reported, with the node that answers there. */
@@ -83,8 +88,10 @@ Test(survey, swapped_addresses_are_both_named)
     answers[1] = answers[2];
     answers[2] = second;
     cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
-    cr_assert_not_null(strstr(text, "node 2 at tcp://127.0.0.1:7001: node 3 answers at this"));
-    cr_assert_not_null(strstr(text, "node 3 at tcp://127.0.0.1:7002: node 2 answers at this"));
+    cr_assert_not_null(
+        strstr(admin_long_text(&reason), "node 2 at tcp://127.0.0.1:7001: node 3 answers at this"));
+    cr_assert_not_null(
+        strstr(admin_long_text(&reason), "node 3 at tcp://127.0.0.1:7002: node 2 answers at this"));
 }
 
 Test(survey, a_wrong_storage_id_shows_both)
@@ -93,8 +100,9 @@ Test(survey, a_wrong_storage_id_shows_both)
     answers[1].storage.bytes[15] = 0xab;
     cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
     cr_assert_str_eq(
-        text, "node 2 at tcp://127.0.0.1:7001: its storage id is "
-              "020000000000000000000000000000ab; given was 02000000000000000000000000000000");
+        admin_long_text(&reason),
+        "node 2 at tcp://127.0.0.1:7001: its storage id is "
+        "020000000000000000000000000000ab; given was 02000000000000000000000000000000");
 }
 
 /* All flaws come in one report, so that one correction is enough. */
@@ -105,10 +113,11 @@ Test(survey, all_flaws_are_reported_at_once)
     answers[1].cluster.bytes[0] = 0xdd;
     answers[2].storage.bytes[0] = 9;
     cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
-    cr_assert_not_null(strstr(text, "3 nodes are not as given"));
-    cr_assert_not_null(strstr(text, "node 1 at tcp://127.0.0.1:7000: does not answer"));
-    cr_assert_not_null(strstr(text, "was formatted for cluster dd"));
-    cr_assert_not_null(strstr(text, "its storage id is 09"));
+    cr_assert_not_null(strstr(admin_long_text(&reason), "3 nodes are not as given"));
+    cr_assert_not_null(
+        strstr(admin_long_text(&reason), "node 1 at tcp://127.0.0.1:7000: does not answer"));
+    cr_assert_not_null(strstr(admin_long_text(&reason), "was formatted for cluster dd"));
+    cr_assert_not_null(strstr(admin_long_text(&reason), "its storage id is 09"));
 }
 
 /* A node that does not answer may be starting, so `init` waits. With another flaw, waiting would
@@ -143,21 +152,22 @@ Test(survey, lost_data_is_reported)
     fill();
     answers[1].heard_node = 3;
     cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
-    cr_assert_not_null(strstr(text, "node 3 of this cluster speaks to it"));
-    cr_assert_not_null(strstr(text, "torc-admin replace NODE --with"));
+    cr_assert_not_null(strstr(admin_long_text(&reason), "node 3 of this cluster speaks to it"));
+    cr_assert_not_null(strstr(admin_long_text(&reason), "torc-admin replace NODE --with"));
     answers[2].initialised = true; /* Node 3 itself then says whether the map is the wanted one. */
     cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
 }
 
-/* A report that is too long for the buffer is cut. */
-Test(survey, a_long_report_is_cut)
+/* A report replaces the one before. */
+Test(survey, a_report_does_not_grow_with_each_try)
 {
-    char small[40];
     fill();
     for (uint32_t i = 0; i < NODES; i++)
         answers[i].node = 7;
-    cr_assert_eq(admin_survey_judge(&spec, answers, small, sizeof(small)), ADMIN_SURVEY_FLAWED);
-    cr_assert_eq(strlen(small), sizeof(small) - 1);
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+    const size_t size = reason.size;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+    cr_assert_eq(reason.size, size);
 }
 
 /* A node without a map may have no number. It may have another one only if the tool chooses the numbers. */

@@ -18,10 +18,9 @@ static size_t split(const char *line)
 
 static struct admin_effect effect_of(const char *line)
 {
-    struct base_builder error = base_builder_empty(base_allocator_system());
+    struct admin_error error = {};
     struct admin_effect effect = admin_effect_of(words, split(line), &error);
-    cr_assert_eq(error.size > 0, effect.kind == ADMIN_EFFECT_REFUSED, "%s", line);
-    base_builder_fini(&error);
+    cr_assert_eq(error.text[0] != '\0', effect.kind == ADMIN_EFFECT_REFUSED, "%s", line);
     return effect;
 }
 

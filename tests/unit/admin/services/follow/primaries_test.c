@@ -13,7 +13,7 @@ Test(primaries, the_servers_of_the_position_stand_in_for_the_given_address)
 {
     static struct admin_follow_position position = {.count = 2};
     static struct admin_source_layout layout;
-    struct admin_text error;
+    struct admin_error error;
     struct mock *mocks[] = {mock_start(), mock_start()};
     for (size_t i = 0; i < 2; i++) {
         position.streams[i].server = admin_source_peer_of(mock_source(mocks[i]));

@@ -20,7 +20,7 @@ static struct admin_source_replica *replica;
 /* Returns when the spool has all of the stream. */
 static inline void spool(const char *stream)
 {
-    static struct admin_text error;
+    static struct admin_error error;
     static char reply[4096];
     static struct admin_source_state state;
     struct mock *mock = mock_start();

@@ -54,7 +54,7 @@ static bool on_step(uint32_t node, const Torc__Wire__Backup *step)
 
 static bool allows(enum day_right right)
 {
-    snprintf(day.store.failure, sizeof(day.store.failure), "access denied");
+    ADMIN_FAIL_INTO(&day.store.failure, "access denied");
     return (day.refused & right) == 0;
 }
 
@@ -161,7 +161,7 @@ static void upkeep_run(void)
     if (rig.status->end == ADMIN_RECORDER_OVERTAKEN)
         day_restart_recorder(day.retention.wish_ms);
     if (rig.status->end != ADMIN_RECORDER_RUNS)
-        day_breach("the recorder has ended: %s", rig.status->failure);
+        day_breach("the recorder has ended: %s", rig.status->failure.text);
     if (!rig.status->has_history)
         return;
     day.started_ms = base_earlier(day.started_ms, now_ms(NULL));
@@ -217,8 +217,8 @@ void day_heal(void)
     uint64_t number = rig.state->head.number + 2, deadline_ms = now_ms(NULL) + HEAL_MS;
     while (day.breach[0] == '\0' && !claims_reach(number)) {
         if (now_ms(NULL) > deadline_ms)
-            day_breach("the history does not heal. Recorder: %s. Standby: %s", rig.status->failure,
-                       admin_loader_failure(day.world->loader));
+            day_breach("the history does not heal. Recorder: %s. Standby: %s",
+                       rig.status->failure.text, admin_loader_failure(day.world->loader));
         day.world->input.accepted_recovery =
             admin_history_lineage(day.has_recovered, day.has_gone_back);
         day_run(STEP_MS);

@@ -11,7 +11,7 @@ static bool fails_when_full(struct admin_record_job *job)
 {
     if (job->kind == ADMIN_RECORD_PUT && rig_row_objects() >= objects_max) {
         job->status = ADMIN_OBJECTS_FAILED;
-        snprintf(job->failure, sizeof(job->failure), "no space");
+        ADMIN_FAIL_INTO(&job->failure, "no space");
     } else {
         admin_record_job_run(job, rig.objects);
     }
@@ -62,7 +62,7 @@ static bool hangs(struct admin_record_job *job)
 static bool gives_up_once(struct admin_record_job *job)
 {
     job->status = ADMIN_OBJECTS_FAILED;
-    snprintf(job->failure, sizeof(job->failure), "no answer");
+    ADMIN_FAIL_INTO(&job->failure, "no answer");
     rig.runs_job = NULL;
     return true;
 }

@@ -24,7 +24,7 @@ Test(recorder_delays, slow_nodes_get_a_point_within_five_seconds)
             rig_fill("key", 5, 100);
             for (int ms = 0; ms < 8000 && rig.status->points == points; ms++)
                 rig_run(1);
-            cr_assert_gt(rig.status->points, points, "%s", rig.status->failure);
+            cr_assert_gt(rig.status->points, points, "%s", rig.status->failure.text);
             cr_assert_leq(rig.state->head.time_ms, time_ms + 5000);
         }
     }

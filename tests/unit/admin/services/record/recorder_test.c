@@ -382,7 +382,7 @@ static void expect_refusal(const char *words)
     rig_start_recorder();
     memset(rig.sent, 0, sizeof(rig.sent));
     cr_assert_eq(rig_end(), ADMIN_RECORDER_REFUSED);
-    cr_assert_not_null(strstr(rig.status->failure, words), "%s", rig.status->failure);
+    cr_assert_not_null(strstr(rig.status->failure.text, words), "%s", rig.status->failure.text);
     cr_assert_eq(rig.sent[STEP(HOLD)] + rig.sent[STEP(TRIM)] + rig.sent[STEP(REPORT)], 0);
     rig_kill_recorder();
 }

@@ -206,7 +206,7 @@ void rig_tear_down(void)
 static void step_before(uint64_t deadline_ms)
 {
     if (trio_now_ms(rig.trio) > deadline_ms || rig.status->end != ADMIN_RECORDER_RUNS)
-        cr_assert_fail("no such point comes: %s\n%s", rig.status->failure, rig.notes);
+        cr_assert_fail("no such point comes: %s\n%s", rig.status->failure.text, rig.notes);
     rig_run(1);
 }
 

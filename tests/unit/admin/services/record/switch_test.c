@@ -41,7 +41,7 @@ Test(recorder_switch, a_closed_cluster_holds_for_a_slow_command)
     rig.stall_ms = 300;
     cr_assert(switch_has_point_within(6000) && rig.status->failed_tries > 0);
     cluster_close();
-    cr_assert(switch_has_point_within(4000), "%s", rig.status->failure);
+    cr_assert(switch_has_point_within(4000), "%s", rig.status->failure.text);
     cr_assert_eq(rig.status->failed_tries, 0);
 }
 
@@ -59,7 +59,7 @@ Test(recorder_switch, a_failed_try_is_repeated_at_once_whatever_the_interval)
     cluster_close();
     rig.config.interval_ms = 3600000;
     rig.loses = loses_one_hold;
-    cr_assert(switch_has_point_within(ADMIN_HOLD_MS_MAX + 200), "%s", rig.status->failure);
+    cr_assert(switch_has_point_within(ADMIN_HOLD_MS_MAX + 200), "%s", rig.status->failure.text);
     cr_assert_eq(rig.status->failed_tries, 1);
 }
 

@@ -7,9 +7,10 @@ TestSuite(admin_history_check_command, .init = fixture_start, .fini = fixture_fi
 /* All objects are sound, and no later image shows the lost deletions. Only a restore counts the rows. */
 Test(admin_history_check_command, the_check_fails_where_a_restore_does)
 {
-    char failure[ADMIN_OBJECTS_FAILURE_SIZE], *dir = (char *)(uintptr_t)space.dir;
+    struct admin_error failure;
+    char *dir = (char *)(uintptr_t)space.dir;
     struct model made;
-    model_init(&made, admin_objects_directory(dir, false /* may_create */, failure), 1);
+    model_init(&made, admin_objects_directory(dir, false /* may_create */, &failure), 1);
     model_step(&made, (struct model_wish){.writes = 5, .reads = ALL, .lists = true});
     for (int code = 0; code <= 3; code += 3) {
         char *words[] = {(char[]){"check"}, dir, (char[]){"--temp-dir"}, dir, NULL};

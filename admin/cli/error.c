@@ -1,0 +1,22 @@
+#include "admin/cli/error.h"
+
+#include <string.h>
+
+#include "admin/cli/command.h"
+
+bool admin_fail_with(struct admin_error *error, unsigned kind, const char *format, ...)
+{
+    struct admin_error next = {.kind = kind}; /* An argument may point into `error`. */
+    ADMIN_FORMAT(next.text, format);
+    if (error != NULL)
+        *error = next;
+    return false;
+}
+
+bool admin_error_advise(struct admin_error *error, enum wire_trouble trouble)
+{
+    error->reason =
+        (struct wire_reason){.code = trouble, .detail_size = (uint32_t)strlen(error->text)};
+    ADMIN_APPEND(error->text, "%s", admin_trouble(trouble).text);
+    return false;
+}

@@ -1,6 +1,5 @@
 #include "admin/client/first_map.h"
 
-#include "admin/cli/text.h"
 #include "admin/client/messages.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/codec.h"

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "admin/cli/array.h"
-#include "admin/cli/text.h"
 #include "admin/cli/wait.h"
 #include "admin/client/messages.h"
 

@@ -6,7 +6,6 @@
 
 #include "admin/change/grow/run.h"
 #include "admin/cli/frame.h"
-#include "admin/cli/report.h"
 #include "admin/client/keys.h"
 #include "lib/net/address.h"
 

@@ -1,6 +1,5 @@
 #include "admin/client/cut/client.h"
 
-#include "admin/cli/text.h"
 #include "lib/wire/superseded.h"
 
 enum { KEEP_INTERVAL_US = 4000000 }; /* Nodes wait at least five times as long. */

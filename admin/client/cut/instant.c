@@ -1,6 +1,5 @@
 #include "admin/client/cut/instant.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/command.h"

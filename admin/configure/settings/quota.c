@@ -3,7 +3,6 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/cli/table.h"
-#include "admin/client/level.h"
 #include "admin/client/tenants.h"
 #include "admin/configure/config/catalog.h"
 #include "admin/configure/config/processes.h"

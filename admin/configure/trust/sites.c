@@ -9,7 +9,7 @@
 #include "lib/base/slice.h"
 
 /* A profile may lie in a huge directory, and `status` must stay quick. */
-enum { ENTRIES_MAX = 2000, ID_DIGITS = 2 * NET_CLUSTER_ID_SIZE };
+enum { ENTRIES_MAX = 2000 };
 
 uint64_t admin_sites_own(const char *profile)
 {

@@ -491,11 +491,10 @@ struct reader {
 };
 
 static bool reader_open(struct reader *reader, const char *dir,
-                        const struct admin_manifest *manifest, char path[PATH_MAX])
+                        const struct admin_manifest *manifest, const char *path)
 {
     const struct base_builder empty = base_builder_empty(base_allocator_system());
     *reader = (struct reader){.block = empty, .seen.checksum = chain_start(manifest)};
-    snprintf(path, PATH_MAX, "%s/" KEYS, dir);
     if (manifest->folder[0] != '\0') {
         reader->download = (struct admin_download){.objects = admin_bucket_open(dir),
                                                    .folder = manifest->folder,
@@ -587,10 +586,10 @@ static const char *read_record(struct reader *reader, struct admin_record *ret_r
 bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, const char *label,
                         admin_record_taker take, void *context)
 {
-    char path[PATH_MAX];
+    struct admin_text path = admin_text("%s/" KEYS, dir);
     struct admin_progress progress;
     struct reader reader;
-    if (!has_its_users(dir, manifest) || !reader_open(&reader, dir, manifest, path))
+    if (!has_its_users(dir, manifest) || !reader_open(&reader, dir, manifest, path.text))
         return false;
     admin_progress_start(&progress, stderr, label, "keys", manifest->keys);
     const char *flaw = NULL;
@@ -613,10 +612,10 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
          reader.seen.timed_hashes != manifest->timed_hashes))
         flaw = "it is not the file that " MANIFEST " describes";
     if (flaw != NULL && reader.file == NULL)
-        ADMIN_STORE(path, "%s", admin_download_describe(&reader.download, reader.seen.bytes).text);
+        path = admin_download_describe(&reader.download, reader.seen.bytes);
     if (flaw != NULL && flaw[0] != '\0')
-        admin_fail("%s is damaged after byte %" PRIu64 ": %s; use another copy of the backup", path,
-                   reader.seen.bytes, flaw);
+        admin_fail("%s is damaged after byte %" PRIu64 ": %s; use another copy of the backup",
+                   path.text, reader.seen.bytes, flaw);
     if (reader.file != NULL)
         fclose(reader.file);
     else

@@ -22,7 +22,6 @@
 #include "lib/base/key.h"
 #include "lib/base/minmax.h"
 #include "lib/base/slice.h"
-#include "lib/base/units.h"
 #include "lib/collection/head.h"
 
 #define MARK_BACKUP "backup "

@@ -35,10 +35,9 @@ struct directory {
     bool is_swept;
 };
 
-static char *path_of(const struct admin_objects *objects, const char *name, char path[PATH_MAX])
+static struct admin_text path_of(const struct admin_objects *objects, const char *name)
 {
-    snprintf(path, PATH_MAX, "%s/%.*s", objects->location, ADMIN_OBJECT_NAME_SIZE, name);
-    return path;
+    return admin_text("%s/%.*s", objects->location, ADMIN_OBJECT_NAME_SIZE, name);
 }
 
 /* Cuts the last part off a path. False: only the top directory is left. */
@@ -91,13 +90,14 @@ static void give_to_owner(const struct admin_objects *objects, int fd, const cha
 }
 
 /* Returns the descriptor of a new draft, or -1. Where locks do not work, no writer sweeps either. */
-static int open_draft(const struct admin_objects *objects, char draft[PATH_MAX])
+static int open_draft(const struct admin_objects *objects, struct admin_text *draft)
 {
     for (int i = 0; i < RACES_MAX; i++) {
-        int fd = mkostemp(path_of(objects, DRAFT "XXXXXX", draft), O_CLOEXEC);
+        *draft = path_of(objects, DRAFT "XXXXXX");
+        int fd = mkostemp(draft->text, O_CLOEXEC);
         if (fd < 0)
             break;
-        if (admin_lock(fd) && access(draft, F_OK) == 0)
+        if (admin_lock(fd) && access(draft->text, F_OK) == 0)
             return fd;
         close(fd);
     }
@@ -125,9 +125,8 @@ static bool make_folders(const struct admin_objects *objects, char *path)
 
 static void remove_empty_folders(const struct admin_objects *objects, const char *name)
 {
-    char path[PATH_MAX];
-    path_of(objects, name, path);
-    while (go_up(objects, path) && (rmdir(path) == 0 || errno == ENOENT))
+    struct admin_text path = path_of(objects, name);
+    while (go_up(objects, path.text) && (rmdir(path.text) == 0 || errno == ENOENT))
         continue;
 }
 
@@ -165,28 +164,27 @@ static bool is_same_file(int fd, const char *path)
 static enum admin_objects_status put(struct admin_objects *objects, const char *name,
                                      struct base_bytes bytes, bool must_be_new)
 {
-    char draft[PATH_MAX], path[PATH_MAX];
+    struct admin_text draft, path = path_of(objects, name);
     struct directory *directory = (struct directory *)objects;
     enum admin_objects_status status = ADMIN_OBJECTS_OK;
     if (!directory->is_swept)
         sweep_drafts(objects);
     directory->is_swept = true;
-    int fd = open_draft(objects, draft);
+    int fd = open_draft(objects, &draft);
     if (fd < 0)
         return cannot_be(objects, name, "written");
     give_to_owner(objects, fd, "");
-    path_of(objects, name, path);
-    if (!write_synced(fd, bytes) || !publish(objects, draft, path, must_be_new))
+    if (!write_synced(fd, bytes) || !publish(objects, draft.text, path.text, must_be_new))
         status = !must_be_new || errno != EEXIST ? cannot_be(objects, name, "written")
-                 : is_same_file(fd, path)        ? ADMIN_OBJECTS_OK
+                 : is_same_file(fd, path.text)   ? ADMIN_OBJECTS_OK
                                                  : ADMIN_OBJECTS_EXISTS;
     if (must_be_new || status != ADMIN_OBJECTS_OK)
-        unlink(draft);
+        unlink(draft.text);
     close(fd);
     /* After EXISTS the caller may rely on an object whose writer died before it synced the folders. */
     if (status == ADMIN_OBJECTS_FAILED)
         remove_empty_folders(objects, name);
-    else if (!sync_folders(objects, path))
+    else if (!sync_folders(objects, path.text))
         status = ADMIN_FAIL_AS(ADMIN_OBJECTS_UNKNOWN, &objects->failure, "%s cannot be synced: %s",
                                admin_object_path(objects, name).text, strerror(errno));
     return status;
@@ -194,11 +192,11 @@ static enum admin_objects_status put(struct admin_objects *objects, const char *
 
 static enum admin_objects_status remove_object(struct admin_objects *objects, const char *name)
 {
-    char path[PATH_MAX];
-    if (unlink(path_of(objects, name, path)) != 0 && errno != EISDIR && !is_missing(objects))
+    struct admin_text path = path_of(objects, name);
+    if (unlink(path.text) != 0 && errno != EISDIR && !is_missing(objects))
         return cannot_be(objects, name, "deleted");
-    go_up(objects, path);
-    if (!base_directory_sync(path) && !is_missing(objects))
+    go_up(objects, path.text);
+    if (!base_directory_sync(path.text) && !is_missing(objects))
         return ADMIN_FAIL_AS(ADMIN_OBJECTS_UNKNOWN, &objects->failure,
                              "%s is deleted, but its directory cannot be synced: %s",
                              admin_object_path(objects, name).text, strerror(errno));
@@ -229,8 +227,7 @@ static enum admin_objects_status read_file(struct admin_objects *objects, const 
 static enum admin_objects_status get_front(struct admin_objects *objects, const char *name,
                                            size_t size, struct base_builder *bytes)
 {
-    char path[PATH_MAX];
-    int fd = open(path_of(objects, name, path), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int fd = open(path_of(objects, name).text, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0)
         return is_missing(objects) ? ADMIN_OBJECTS_NOT_FOUND : cannot_be(objects, name, "read");
     enum admin_objects_status status = read_file(objects, name, fd, size, bytes);
@@ -286,7 +283,7 @@ static void read_entries(struct walk *walk, const char *folder, struct entries *
 {
     char path[PATH_MAX];
     const struct admin_objects_query *query = walk->query;
-    DIR *listing = opendir(path_of(walk->objects, folder, path));
+    DIR *listing = opendir(path_of(walk->objects, folder).text);
     if (listing == NULL) {
         if (!is_missing(walk->objects))
             walk_fail(walk, folder);
@@ -332,9 +329,8 @@ static void show_folder(struct walk *walk, const char *name)
 
 static void show_file(struct walk *walk, const char *name)
 {
-    char path[PATH_MAX];
     struct stat facts;
-    if (stat(path_of(walk->objects, name, path), &facts) != 0) {
+    if (stat(path_of(walk->objects, name).text, &facts) != 0) {
         if (!is_missing(walk->objects))
             walk_fail(walk, name);
     } else if (S_ISREG(facts.st_mode)) {

@@ -4,12 +4,10 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "admin/cli/text.h"
 #include "admin/cli/wait.h"
 #include "admin/data/objects/s3_verdict.h"
 

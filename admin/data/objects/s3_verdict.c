@@ -1,7 +1,6 @@
 #include "admin/data/objects/s3_verdict.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 enum { QUOTE_SIZE = 8, CLOCK_LEAD_MAX_S = 600 /* Amazon allows 15 minutes. */ };

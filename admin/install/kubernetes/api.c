@@ -2,7 +2,6 @@
 
 #include <curl/curl.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 #include "admin/install/rotate/rotation.h"
 
-#include <stdarg.h>
 #include <strings.h>
 
 #include "admin/client/access.h"

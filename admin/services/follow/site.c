@@ -1,6 +1,5 @@
 #include "admin/services/follow/site.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/data/backup/handle.h"

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 
-#include "admin/cli/command.h"
 #include "admin/cli/text.h"
 #include "admin/data/points/lineage.h"
 #include "admin/services/standby/loader_int.h"

@@ -12,7 +12,7 @@
 #define TARGET_NAME "target"
 #define PART_PREFIX "items-"
 
-enum { HASH_SIZE = 8, TAIL_SIZE = 20, NAME_SIZE = 32 };
+enum { HASH_SIZE = 8, TAIL_SIZE = 20 };
 
 void admin_standby_spool_init(struct admin_standby_spool *spool,
                               const struct base_allocator *allocator, struct admin_objects *objects,

@@ -1,7 +1,5 @@
 #include "admin/data/history/check/scrub.h"
 
-#include <stdio.h>
-
 #include "admin/data/history/check/bookmark.h"
 #include "admin/data/history/check/check.h"
 #include "lib/base/assert.h"

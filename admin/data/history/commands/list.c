@@ -212,7 +212,7 @@ static void period_row(const struct listing *list, const struct admin_history_pe
                        struct admin_table *table)
 {
     const struct admin_history_summary *last = &period->last;
-    struct admin_history_time_text start =
+    struct admin_text start =
         admin_history_utc_text(admin_history_period_start(&list->periods, period));
     *strchr(start.text, 'T') = ' ';
     *strchr(start.text, list->periods.length_ms == 0 ? 'Z' : '.') = '\0';

@@ -1,7 +1,5 @@
 #include "admin/data/history/extract/salvage.h"
 
-#include <stdio.h>
-
 #include "admin/cli/text.h"
 #include "admin/data/history/check/finding.h"
 #include "lib/base/assert.h"

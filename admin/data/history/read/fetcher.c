@@ -1,7 +1,6 @@
 #include "admin/data/history/read/fetcher.h"
 
 #include <stdatomic.h>
-#include <stdio.h>
 #include <time.h>
 
 #include "lib/base/assert.h"

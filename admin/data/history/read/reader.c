@@ -1,7 +1,6 @@
 #include "admin/data/history/read/reader.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "admin/cli/text.h"
 #include "admin/data/history/read/reader_int.h"

@@ -10,5 +10,8 @@ cc_library(
         "//admin/devcluster:__pkg__",
         "//tests:__subpackages__",
     ],
-    deps = ["//lib/base"],
+    deps = [
+        "//admin/cli:text",
+        "//lib/base",
+    ],
 )

@@ -186,29 +186,26 @@ const char *admin_history_moment_read(const char *text, uint64_t now_ms,
 
 /* ---- Writing ---- */
 
-static struct admin_history_time_text time_text(uint64_t unix_ms, long offset_s)
+static struct admin_text time_text(uint64_t unix_ms, long offset_s)
 {
-    struct admin_history_time_text time = {""};
+    struct admin_text time = {""};
     time_t seconds = (time_t)(unix_ms / 1000) + offset_s;
     struct tm fields = {.tm_mday = 1};
-    char zone[8] = "Z";
     unsigned minutes = (unsigned)(labs(offset_s) / 60);
     (void)gmtime_r(&seconds, &fields);
-    if (offset_s != 0)
-        snprintf(zone, sizeof(zone), "%c%02u:%02u", offset_s < 0 ? '-' : '+', minutes / 60 % 100,
-                 minutes % 60);
-    size_t size = strftime(time.text, sizeof(time.text), "%Y-%m-%dT%H:%M:%S", &fields);
-    snprintf(time.text + size, sizeof(time.text) - size, ".%03u%s", (unsigned)(unix_ms % 1000),
-             zone);
-    return time;
+    (void)strftime(time.text, sizeof(time.text), "%Y-%m-%dT%H:%M:%S", &fields);
+    if (offset_s == 0)
+        return admin_text("%s.%03uZ", time.text, (unsigned)(unix_ms % 1000));
+    return admin_text("%s.%03u%c%02u:%02u", time.text, (unsigned)(unix_ms % 1000),
+                      offset_s < 0 ? '-' : '+', minutes / 60 % 100, minutes % 60);
 }
 
-struct admin_history_time_text admin_history_time_text(uint64_t unix_ms)
+struct admin_text admin_history_time_text(uint64_t unix_ms)
 {
     return time_text(unix_ms, admin_history_zone_offset_s(unix_ms));
 }
 
-struct admin_history_time_text admin_history_utc_text(uint64_t unix_ms)
+struct admin_text admin_history_utc_text(uint64_t unix_ms)
 {
     return time_text(unix_ms, 0);
 }

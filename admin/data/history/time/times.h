@@ -5,7 +5,7 @@
 #ifndef TORC_ADMIN_DATA_HISTORY_TIME_TIMES_H
 #define TORC_ADMIN_DATA_HISTORY_TIME_TIMES_H
 
-#include <stdint.h>
+#include "admin/cli/text.h"
 
 /* A place in a history. */
 struct admin_history_moment {
@@ -22,14 +22,10 @@ struct admin_history_moment {
 const char *admin_history_moment_read(const char *text, uint64_t now_ms,
                                       struct admin_history_moment *ret_moment);
 
-struct admin_history_time_text {
-    char text[48];
-};
-
 /* Writes "2026-01-12T14:02:59.123Z", or with "+01:00" in another zone. */
-struct admin_history_time_text admin_history_time_text(uint64_t unix_ms);
+struct admin_text admin_history_time_text(uint64_t unix_ms);
 /* The same in UTC, for JSON. */
-struct admin_history_time_text admin_history_utc_text(uint64_t unix_ms);
+struct admin_text admin_history_utc_text(uint64_t unix_ms);
 /* Returns the seconds by which this machine's zone is ahead of UTC at that time. */
 long admin_history_zone_offset_s(uint64_t unix_ms);
 

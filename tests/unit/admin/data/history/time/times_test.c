@@ -38,8 +38,8 @@ Test(admin_history_times, all_forms_give_their_time)
         struct admin_history_moment moment, again;
         cr_assert_null(admin_history_moment_read(cases[i][0], NOW_MS, &moment), "%s", cases[i][0]);
         cr_assert_eq(moment.kind, ADMIN_MOMENT_TIME);
-        const struct admin_history_time_text utc = admin_history_utc_text(moment.time_ms),
-                                             local = admin_history_time_text(moment.time_ms);
+        const struct admin_text utc = admin_history_utc_text(moment.time_ms),
+                                local = admin_history_time_text(moment.time_ms);
         cr_assert_str_eq(utc.text, cases[i][1]);
         cr_assert_null(admin_history_moment_read(local.text, NOW_MS, &again));
         cr_assert(again.time_ms == moment.time_ms && !again.moves);

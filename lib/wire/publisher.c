@@ -72,7 +72,7 @@ struct wire_publisher {
     size_t wanted_count;
 
     uint64_t doubted;
-    uint64_t roll_call_us; /* As in Submit. */
+    uint64_t roll_call_us, tickets_us; /* As in Submit. */
 };
 
 struct wire_publisher *wire_publisher_new(const struct base_allocator *allocator,
@@ -129,10 +129,11 @@ const struct wire_session *wire_publisher_session(const struct wire_publisher *p
 
 uint64_t wire_publisher_catch_up(struct wire_publisher *publisher, enum wire_catch_up kind)
 {
+    publisher->tickets_us = publisher->last_us + 1;
     if (kind == WIRE_WITH_EVENTS)
-        publisher->roll_call_us = publisher->last_us + 1;
+        publisher->roll_call_us = publisher->tickets_us;
     publisher->due_us = 0;
-    return publisher->last_us + 1;
+    return publisher->tickets_us;
 }
 
 /* ---- Messages ---- */
@@ -362,7 +363,8 @@ static void session_end(struct wire_publisher *publisher, bool is_down)
         (struct wire_session){.is_down = is_down, .lost_count = publisher->session.lost_count};
     publisher->attempt++;
     publisher->session_id = publisher->number = publisher->due_us = 0;
-    publisher->position = publisher->told_position = publisher->roll_call_us = 0;
+    publisher->position = publisher->told_position = 0;
+    publisher->roll_call_us = publisher->tickets_us = 0;
     publisher->wants_repeat = false;
 }
 
@@ -406,6 +408,7 @@ static void submission_make(struct wire_publisher *publisher, uint64_t now_us,
     out->submit.is_bound = publisher->is_bound;
     out->submit.keyspace_events = publisher->keyspace_events;
     out->submit.doubted = publisher->doubted;
+    out->submit.tickets_us = publisher->tickets_us;
     out->submit.roll_call_us = publisher->roll_call_us;
     publisher->may_be_bound |= publisher->is_bound;
     if (has_batch)
@@ -562,8 +565,9 @@ bool wire_publisher_take(struct wire_publisher *publisher, uint32_t node,
     bool continues = messages_take(publisher, answer);
     if (answer->position <= publisher->position) {
         uint64_t *marks = session->caught_up;
-        marks[WIRE_WITHOUT_EVENTS] = base_max(marks[WIRE_WITHOUT_EVENTS], answer->asked_us);
-        marks[WIRE_WITH_EVENTS] = base_max(marks[WIRE_WITH_EVENTS], answer->roll_call_us);
+        marks[WIRE_WITHOUT_EVENTS] = base_max(marks[WIRE_WITHOUT_EVENTS], answer->tickets_us);
+        marks[WIRE_WITH_EVENTS] =
+            base_max(marks[WIRE_WITH_EVENTS], base_min(answer->tickets_us, answer->roll_call_us));
     }
     return continues;
 }

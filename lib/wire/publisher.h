@@ -106,7 +106,8 @@ struct wire_session {
 };
 
 const struct wire_session *wire_publisher_session(const struct wire_publisher *publisher);
-/* Asks the sequencer at once. When `caught_up` has reached the result, the router has all messages from before this call. */
+/* Asks the sequencer at once. When `caught_up` has reached the result, the router has all messages from before this call,
+ * and those of the commits that had their tickets by then. */
 uint64_t wire_publisher_catch_up(struct wire_publisher *publisher, enum wire_catch_up kind);
 
 /* ---- The network ---- */

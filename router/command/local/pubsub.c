@@ -65,11 +65,11 @@ static bool publishes(const struct router_command *command)
     return (command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0;
 }
 
-/* A router that drains delivers no messages, so its subscribers must stay until it closes them. */
+/* A router that drains or has lost its session delivers no messages. So its subscribers must stay until it closes them. */
 static bool has_caught_up(const struct router *router, enum wire_catch_up kind, uint64_t mark)
 {
-    return !router->draining &&
-           (session_of(router)->caught_up[kind] >= mark || !session_of(router)->is_open);
+    return !router->draining && (session_of(router)->caught_up[kind] >= mark ||
+                                 !router_relay_is_sequenced(router->relay));
 }
 
 static bool any_has_caught_up(const struct router *router)

@@ -25,7 +25,7 @@ static bool may_have_events(const struct shard_sequencer *sequencer, uint32_t no
     return false;
 }
 
-static struct shard_absence *absence_find(struct shard_sequencer *sequencer, uint32_t node)
+struct shard_absence *shard_absence_find(struct shard_sequencer *sequencer, uint32_t node)
 {
     for (size_t i = 0; i < sequencer->absence_count; i++) {
         if (sequencer->absences[i].node == node)
@@ -34,15 +34,10 @@ static struct shard_absence *absence_find(struct shard_sequencer *sequencer, uin
     return NULL;
 }
 
-bool shard_absence_lasts(struct shard_sequencer *sequencer, uint32_t node)
-{
-    return absence_find(sequencer, node) != NULL;
-}
-
 /* A node that is absent already keeps its time, but loses its excuse. */
 static void absence_add(struct shard_sequencer *sequencer, struct shard_absence added)
 {
-    struct shard_absence *known = absence_find(sequencer, added.node);
+    struct shard_absence *known = shard_absence_find(sequencer, added.node);
     if (known != NULL && known->excused_incarnation != 0)
         *known = added;
     else if (known == NULL && may_have_events(sequencer, added.node) &&
@@ -52,7 +47,7 @@ static void absence_add(struct shard_sequencer *sequencer, struct shard_absence 
 
 void shard_absence_report(struct shard_sequencer *sequencer, uint32_t node, uint64_t now_ms)
 {
-    const struct shard_absence *absence = absence_find(sequencer, node);
+    const struct shard_absence *absence = shard_absence_find(sequencer, node);
     const struct wire_published loss = wire_lost_events();
     if (absence != NULL && now_ms >= absence->grace_until_ms)
         wire_published_append(&sequencer->stream, &loss);
@@ -84,7 +79,7 @@ void shard_absence_begin(struct shard_sequencer *sequencer, const struct shard_s
 void shard_absence_end(struct shard_sequencer *sequencer, const struct shard_session *session,
                        const Torc__Wire__Submit *submit)
 {
-    struct shard_absence *absence = absence_find(sequencer, session->state.node);
+    struct shard_absence *absence = shard_absence_find(sequencer, session->state.node);
     if (absence != NULL &&
         !wire_keyspace_exceeds(sequencer->keyspace_events, submit->keyspace_events))
         absence_remove(sequencer, absence, absence->excused_incarnation == incarnation_of(session),

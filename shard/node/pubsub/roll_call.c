@@ -21,7 +21,7 @@ void shard_roll_call_take(struct shard_sequencer *sequencer, struct shard_sessio
 {
     const struct cluster_map *map = sequencer->map;
     if (id == 0 || id != sequencer->call.id || session->state.node == 0 ||
-        shard_absence_lasts(sequencer, session->state.node))
+        shard_absence_find(sequencer, session->state.node) != NULL)
         return;
     session->answered_call = id;
     for (size_t at = 0; at + sizeof(uint32_t) <= groups.size; at += sizeof(uint32_t)) {
@@ -32,24 +32,30 @@ void shard_roll_call_take(struct shard_sequencer *sequencer, struct shard_sessio
     }
 }
 
-static bool has_answered(const struct shard_sequencer *sequencer, uint32_t node)
+/* A shard with fewer than three replicas has no leader during a planned stop, which must close nobody. */
+static bool is_accounted_for(struct shard_sequencer *sequencer,
+                             const struct cluster_map_group *group, uint32_t node)
 {
+    const bool may_sign_off = group->replica_count < 3;
     for (size_t i = 0; i < sequencer->count; i++) {
         const struct shard_session *session = &sequencer->sessions[i];
-        if (session->state.node == node && session->answered_call == sequencer->call.id)
+        if (session->state.node == node && (session->answered_call == sequencer->call.id ||
+                                            (may_sign_off && !session->state.is_bound)))
             return true;
     }
-    return false;
+    const struct shard_absence *absence = shard_absence_find(sequencer, node);
+    return may_sign_off && absence != NULL && absence->excused_incarnation != 0;
 }
 
 /* A node that does not answer may be dead or cut off. That matters only if it may lead a shard. */
-static bool is_complete(const struct shard_sequencer *sequencer)
+static bool is_complete(struct shard_sequencer *sequencer)
 {
     if (sequencer->keyspace_events == 0 || TORC_MUTANT(ROLL_CALL_SKIPPED))
         return true;
     for (size_t i = 0; i < sequencer->count; i++) {
         const struct shard_session *session = &sequencer->sessions[i];
-        if (session->state.is_bound && session->answered_call != sequencer->call.id)
+        if (session->state.node != 0 && session->state.is_bound &&
+            session->answered_call != sequencer->call.id)
             return false;
     }
     for (size_t i = 0; i < sequencer->map->group_count; i++) {
@@ -57,7 +63,7 @@ static bool is_complete(const struct shard_sequencer *sequencer)
         if (group->id == CLUSTER_PLACEMENT_GROUP || sequencer->call.led[i] == group->id)
             continue;
         for (size_t k = 0; k < group->replica_count; k++) {
-            if (!has_answered(sequencer, group->replicas[k].node))
+            if (!is_accounted_for(sequencer, group, group->replicas[k].node))
                 return false;
         }
     }
@@ -72,7 +78,7 @@ static void call_begin(struct shard_sequencer *sequencer, uint64_t now_ms)
     memset(call->led, 0, sizeof(call->led));
     for (size_t i = 0; i < sequencer->count; i++) {
         struct shard_session *session = &sequencer->sessions[i];
-        session->called_us = session->wanted_us;
+        session->roll_call.begun_us = session->roll_call.wanted_us;
         session->has_news |= session->state.node != 0 && sequencer->keyspace_events != 0;
     }
 }
@@ -84,8 +90,8 @@ static void call_end_if_complete(struct shard_sequencer *sequencer)
     sequencer->call.id = 0;
     for (size_t i = 0; i < sequencer->count; i++) {
         struct shard_session *session = &sequencer->sessions[i];
-        session->has_news |= session->served_us != session->called_us;
-        session->served_us = session->called_us;
+        session->has_news |= session->roll_call.served_us != session->roll_call.begun_us;
+        session->roll_call.served_us = session->roll_call.begun_us;
     }
 }
 
@@ -95,7 +101,8 @@ uint64_t shard_roll_call_turn(struct shard_sequencer *sequencer, uint64_t now_ms
     call_end_if_complete(sequencer);
     bool is_due = sequencer->keyspace_events != 0 && now_ms >= call->began_ms + INTERVAL_MS;
     for (size_t i = 0; i < sequencer->count; i++)
-        is_due |= sequencer->sessions[i].wanted_us > sequencer->sessions[i].served_us;
+        is_due |=
+            sequencer->sessions[i].roll_call.wanted_us > sequencer->sessions[i].roll_call.served_us;
     if (call->id == 0 && is_due) {
         call_begin(sequencer, now_ms);
         call_end_if_complete(sequencer);

@@ -305,7 +305,8 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
     session->state.is_bound = submit->is_bound;
     session->state.doubted = submit->doubted;
     session->state.node = from.node;
-    session->wanted_us = submit->roll_call_us;
+    session->roll_call.wanted_us = submit->roll_call_us;
+    session->tickets.wanted_us = submit->tickets_us;
     session->address = from;
     session->heard_ms = now_ms;
     shard_absence_end(sequencer, session, submit);
@@ -331,6 +332,22 @@ static void ticket_granted(void *context, uint64_t id)
     const struct shard_sequencer *sequencer = context;
     for (size_t i = 0; i < sequencer->count; i++)
         sequencer->sessions[i].has_news |= sequencer->sessions[i].state.id == id;
+}
+
+/* A commit can be read before its messages are published. So a router that catches up waits for the granted tickets. */
+static void tickets_await(const struct shard_sequencer *sequencer, struct shard_session *session)
+{
+    struct shard_catch_up *wait = &session->tickets;
+    while (wait->served_us < wait->wanted_us) {
+        if (wait->begun_us == wait->served_us) {
+            wait->begun_us = wait->wanted_us;
+            session->grant_count = sequencer->tickets.grant_count;
+        }
+        if (shard_tickets_have_older(&sequencer->tickets, session->grant_count))
+            return;
+        wait->served_us = wait->begun_us;
+        session->has_news = true;
+    }
 }
 
 /* Returns the wanted messages that the router was not sent yet. It gets all while the relay may lack some of its topics. */
@@ -361,7 +378,8 @@ static void session_answer(struct shard_sequencer *sequencer, struct shard_sessi
     answer.position = session->seen - session->state.origin;
     answer.spread = session->state.spread;
     answer.roll_call = session->state.node != 0 ? sequencer->call.id : 0;
-    answer.roll_call_us = session->served_us;
+    answer.roll_call_us = session->roll_call.served_us;
+    answer.tickets_us = session->tickets.served_us;
     if (listener != NULL && listener->lease_until_ms > session->heard_ms)
         answer.lease_ms = (uint32_t)(listener->lease_until_ms - session->heard_ms);
     for (size_t i = 0; i < sequencer->tickets.count; i++) {
@@ -411,6 +429,7 @@ void shard_sequencer_turn(struct shard_sequencer *sequencer, uint64_t now_ms)
             session->state.spread = listener->spread;
             session->has_news = true;
         }
+        tickets_await(sequencer, session);
         struct base_bytes messages = messages_for(sequencer, session, listener, &work);
         if (session->has_news || messages.size > 0 ||
             session->seen - session->sent >= WIRE_SESSION_CONFIRM_SIZE)

@@ -30,6 +30,11 @@ struct shard_publisher_address { /* A node, or else the route of a router or cli
     uint64_t route;
 };
 
+/* Values of Submit.roll_call_us or tickets_us: the last one, the one for which a wait has last begun, and last ended. */
+struct shard_catch_up {
+    uint64_t wanted_us, begun_us, served_us;
+};
+
 struct shard_session {
     Torc__Wire__SequencerState__Session state; /* The next sequencer gets this. */
     struct shard_publisher_address address;
@@ -42,8 +47,8 @@ struct shard_session {
     uint64_t seen;          /* and the one up to which it wants no further ones. */
     size_t listener_at;     /* Where the relay probably has its topics. */
     uint64_t answered_call; /* The last roll call that a node has answered. */
-    /* A router's Submit.roll_call_us: the last one, the one when the last call began, and when the last complete one did. */
-    uint64_t wanted_us, called_us, served_us;
+    struct shard_catch_up roll_call, tickets;
+    uint64_t grant_count; /* That of the tickets, when the wait for them began. */
 };
 
 struct shard_roll_call {
@@ -106,7 +111,8 @@ void shard_sequencer_follow_map(struct shard_sequencer *sequencer, uint32_t keys
                                 uint64_t now_ms);
 /* The session has been removed. */
 void shard_absence_begin(struct shard_sequencer *sequencer, const struct shard_session *ended);
-bool shard_absence_lasts(struct shard_sequencer *sequencer, uint32_t node);
+/* NULL: the node is not absent. */
+struct shard_absence *shard_absence_find(struct shard_sequencer *sequencer, uint32_t node);
 /* Reports a loss if the node is absent. */
 void shard_absence_report(struct shard_sequencer *sequencer, uint32_t node, uint64_t now_ms);
 /* The session has just sent this SUBMIT. */

@@ -88,7 +88,17 @@ void shard_tickets_restore(struct shard_tickets *tickets)
 {
     struct shard_ticket *ticket = &tickets->list[tickets->count - 1];
     ticket->is_granted = true;
+    ticket->grant = tickets->grant_count++;
     keys_add(&tickets->granted, ticket);
+}
+
+bool shard_tickets_have_older(const struct shard_tickets *tickets, uint64_t grant_count)
+{
+    for (const struct shard_ticket *at = tickets->list; at < tickets->list + tickets->count; at++) {
+        if (at->is_granted && at->grant < grant_count && !is_of_leader(at))
+            return true;
+    }
+    return false;
 }
 
 static bool is_for_all(const struct shard_ticket *ticket)
@@ -119,8 +129,10 @@ void shard_tickets_grant(struct shard_tickets *tickets,
             ticket->is_granted = is_for_all(ticket) ? is_first_for_keys(tickets, ticket)
                                                     : is_next && !meets(&tickets->granted, ticket);
             keys_add(ticket->is_granted ? &tickets->granted : &awaited, ticket);
-            if (ticket->is_granted)
+            if (ticket->is_granted) {
+                ticket->grant = tickets->grant_count++;
                 granted(context, ticket->session);
+            }
         }
         all_are_awaited |= is_for_all(ticket);
         all_are_granted |= is_for_all(ticket) && ticket->is_granted;

@@ -17,6 +17,7 @@ struct shard_ticket {
     uint64_t session, id;
     struct base_builder keys; /* As in wire_ticket_add_key. Empty: all keys. */
     bool is_granted;
+    uint64_t grant; /* The number of tickets that were granted before it. */
 };
 
 /* Open, so that callers can read the list. */
@@ -25,6 +26,7 @@ struct shard_tickets {
     size_t count, capacity;
     size_t size;                    /* The bytes of all keys. */
     struct base_hash_table granted; /* The keys of the granted tickets. */
+    uint64_t grant_count;
     bool has_changed;
 };
 
@@ -42,6 +44,8 @@ bool shard_tickets_add(struct shard_tickets *tickets, uint64_t session, uint64_t
 void shard_tickets_restore(struct shard_tickets *tickets);
 /* Removes the ticket if it exists, or with `id` 0 all of the session. Returns whether any on keys was granted. */
 bool shard_tickets_remove(struct shard_tickets *tickets, uint64_t session, uint64_t id);
+/* Whether a ticket on keys lasts that was granted before `grant_count` had this value. */
+bool shard_tickets_have_older(const struct shard_tickets *tickets, uint64_t grant_count);
 /* Grants the tickets that need not wait any longer, and calls `granted` for each. */
 void shard_tickets_grant(struct shard_tickets *tickets,
                          void (*granted)(void *context, uint64_t session), void *context);

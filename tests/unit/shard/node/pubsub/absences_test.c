@@ -96,6 +96,14 @@ Test(absences, a_shard_without_a_leader_that_is_heard_is_reported_again_and_agai
     }
 }
 
+Test(absences, but_not_while_its_only_replica_is_stopped_as_planned)
+{
+    times_roll_calls = true;
+    cr_assert_not(reports_for_submit(1, EVENTS, false));
+    for (int i = 0; i < 60; i++)
+        cr_assert_not(reports_after(1000));
+}
+
 Test(absences, or_when_it_has_no_keys_any_more)
 {
     cr_assert_not(reports_after(60000));

@@ -59,6 +59,41 @@ Test(node_pubsub, a_router_that_drains_confirms_no_unsubscribe)
     cr_assert(router_drained(listener->router));
 }
 
+/* The router learns in one turn that its session has ended, and that the subscriber wants to leave. */
+Test(node_pubsub, nor_does_one_whose_session_has_just_ended)
+{
+    listener->is_stopped = true;
+    two_run(WIRE_SESSION_SILENT_MS + 100);
+    cr_assert_str_neq(two_ask(publisher, 0, "PUBLISH c x"), "");
+    listener->is_stopped = false;
+    const struct wire_session *session =
+        wire_publisher_session(router_relay_publisher(listener->router->relay));
+    for (int ms = 0; session->is_open; ms++) {
+        cr_assert_lt(ms, 1000);
+        two_run(1);
+    }
+    cr_assert_not(listener->is_closed[0]);
+    two_send(listener, 0, "UNSUBSCRIBE c");
+    two_run(100);
+    cr_assert(listener->is_closed[0]);
+    cr_assert_null(strstr(listener->outputs[0], "unsubscribe"));
+}
+
+/* The commit can be read, but its router has died before it could publish. */
+Test(node_pubsub, an_unsubscribe_waits_for_the_commits_that_have_tickets)
+{
+    cr_assert_str_eq(two_ask(publisher, 0, "SET k old"), "+OK\r\n");
+    publisher->loses_answers = true;
+    two_send(publisher, 0, "MULTI\r\nSET k new\r\nPUBLISH c x\r\nEXEC");
+    two_run(50);
+    publisher->is_stopped = true;
+    cr_assert_str_eq(two_ask(listener, 1, "GET k"), "$3\r\nnew\r\n");
+    two_send(listener, 0, "UNSUBSCRIBE c");
+    two_run(WIRE_TICKET_SILENT_MS + 100);
+    cr_assert(listener->is_closed[0]);
+    cr_assert_null(strstr(listener->outputs[0], "unsubscribe"));
+}
+
 /* A quick message looks like a short pause. */
 Test(node_pubsub, a_small_gap_of_the_clock_does_not_cost_the_state)
 {

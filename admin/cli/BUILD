@@ -17,6 +17,7 @@ cc_library(
     visibility = ["//admin:__subpackages__"],
     deps = [
         "//lib/base",
+        "//lib/wire:replies",
         "//lib/wire:troubles",
     ],
 )

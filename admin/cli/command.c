@@ -6,6 +6,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/minmax.h"
 #include "lib/base/slice.h"
+#include "lib/wire/replies.h"
 
 enum { CLUSTER_OPTIONS_MAX = 6 }; /* --nodes, --dir, and the four for keys. */
 
@@ -160,5 +161,31 @@ struct admin_text admin_worded(const char *sentence, struct wire_reason reason)
 
 struct admin_text admin_trouble(enum wire_trouble trouble)
 {
-    return admin_worded(wire_trouble_text(trouble), (struct wire_reason){.code = trouble});
+    return admin_sentence(wire_sentence_of(trouble));
+}
+
+struct admin_text admin_sentence(struct wire_sentence sentence)
+{
+    return admin_worded(sentence.text, (struct wire_reason){.code = sentence.code});
+}
+
+struct wire_reason admin_router_reason(const char *error)
+{
+    static const struct wire_sentence endings[] = {
+        {WIRE_ENDING_TRY_AGAIN, WIRE_TROUBLE_TRY_AGAIN},
+        {WIRE_ENDING_SEE_STATUS, WIRE_TROUBLE_SEE_STATUS},
+        {WIRE_ENDING_SEE_LOCKS, WIRE_TROUBLE_SEE_LOCKS},
+        {WIRE_ENDING_RAISE_LIMIT, WIRE_TROUBLE_RAISE_LIMIT}};
+    const size_t size = strlen(error);
+    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+        const size_t at = size - base_min(size, strlen(endings[i].text));
+        if (strcmp(error + at, endings[i].text) == 0)
+            return (struct wire_reason){.code = endings[i].code, .detail_size = (uint32_t)at};
+    }
+    return (struct wire_reason){.detail_size = (uint32_t)size};
+}
+
+struct admin_text admin_router_error(const char *error)
+{
+    return admin_worded(error, admin_router_reason(error));
 }

@@ -20,6 +20,11 @@ struct admin_text admin_command(const char *format, ...) __attribute__((format(p
 struct admin_text admin_worded(const char *sentence, struct wire_reason reason);
 /* The same for a code without arguments. */
 struct admin_text admin_trouble(enum wire_trouble trouble);
+struct admin_text admin_sentence(struct wire_sentence sentence);
+/* Decodes the advice with which the error of a router or of libtorc ends. Without any, the whole error is the detail. */
+struct wire_reason admin_router_reason(const char *error);
+/* Returns such an error with the commands of this run. */
+struct admin_text admin_router_error(const char *error);
 
 /* Stores an option that names the cluster. Borrows the texts. */
 void admin_cluster_option_add(const char *name, const char *value);

@@ -13,8 +13,18 @@ bool admin_fail_with(struct admin_error *error, unsigned kind, const char *forma
     return false;
 }
 
+void admin_error_copy(struct admin_error *error, const struct admin_error *cause)
+{
+    if (error == NULL)
+        return;
+    *error = *cause;
+    error->kind = 0;
+}
+
 bool admin_error_advise(struct admin_error *error, enum wire_trouble trouble)
 {
+    if (error == NULL)
+        return false;
     error->reason =
         (struct wire_reason){.code = trouble, .detail_size = (uint32_t)strlen(error->text)};
     ADMIN_APPEND(error->text, "%s", admin_trouble(trouble).text);

@@ -33,6 +33,9 @@ static inline struct admin_error *admin_if_first(struct admin_error *error)
     return error != NULL && error->text[0] == '\0' ? error : NULL;
 }
 
+/* Takes the text and its code, but not the kind, since that is of another enum. */
+void admin_error_copy(struct admin_error *error, const struct admin_error *cause);
+
 /* Ends the text with the advice of a code, and returns false. A program that gets the code words the advice anew,
  * since it may run with other options. */
 bool admin_error_advise(struct admin_error *error, enum wire_trouble trouble);

@@ -35,7 +35,8 @@ static struct admin_outcome node_ask(struct admin_caller *caller, const char *ad
     *ret_leader = 0;
     if (outcome.status == TORC_OK) {
         const Torc__Wire__Result *result = admin_caller_result(caller);
-        outcome = (struct admin_outcome){(enum torc_status)result->status, .has_answer = true};
+        outcome = (struct admin_outcome){(enum torc_status)result->status, .has_answer = true,
+                                         .trouble_code = result->trouble_code};
         if (outcome.status != TORC_OK)
             outcome.why = admin_worded(result->text[0] != '\0' ? result->text
                                                                : torc_status_text(outcome.status),

@@ -25,6 +25,7 @@ struct admin_outcome {
     bool has_answer;       /* The status is a node's word. */
     bool is_repeated;      /* A try before the last one may have made the change. */
     struct admin_text why; /* Unless TORC_OK: the reason for people, without a full stop. */
+    uint32_t trouble_code; /* That of `why`, if a node has named one. */
 };
 
 /*

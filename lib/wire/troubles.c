@@ -30,13 +30,9 @@ const char *wire_trouble_text(enum wire_trouble trouble)
     return texts[trouble];
 }
 
-enum wire_trouble wire_trouble_at(const char *text)
+struct wire_sentence wire_sentence_of(enum wire_trouble trouble)
 {
-    for (enum wire_trouble trouble = 0; trouble < WIRE_TROUBLE_COUNT; trouble++) {
-        if (texts[trouble] == text)
-            return trouble;
-    }
-    return WIRE_TROUBLE_NONE;
+    return (struct wire_sentence){wire_trouble_text(trouble), trouble};
 }
 
 bool wire_trouble_has_command(uint32_t code)

@@ -10,7 +10,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define WIRE_SUPERSEDED_TEXT "the cluster is closed, because its standby was promoted"
+#define WIRE_SUPERSEDED_TEXT  "the cluster is closed, because its standby was promoted"
+#define WIRE_EXCLUDE_KEY_TEXT "To continue without the key, add --exclude PATTERN. Or stop"
+#define WIRE_STOP_SENDERS_TEXT                                                                     \
+    " the source's clients from sending such commands, and add --restart, which takes a new "      \
+    "snapshot"
+
+/* Programs act on these two phases in the report of an import's follower, so the words are codes and must stay. */
+#define WIRE_PHASE_APPLYING "applying"
+#define WIRE_PHASE_STOPPED  "stopped"
 
 enum wire_trouble {
 #define TROUBLE(name, ...) WIRE_TROUBLE_##name,
@@ -28,9 +36,17 @@ struct wire_reason {
 
 /* Returns the text of a row that takes no subject (static memory). */
 const char *wire_trouble_text(enum wire_trouble trouble);
-/* Returns the row whose text lies at this very address, or NONE. So a function that refuses with static texts needs no
- * second result for the few that have a code. */
-enum wire_trouble wire_trouble_at(const char *text);
+
+/* A borrowed sentence, with its code if it is the text of a row. */
+struct wire_sentence {
+    const char *text;
+    enum wire_trouble code;
+};
+#define WIRE_PLAIN(words) ((struct wire_sentence){.text = (words)})
+struct wire_sentence wire_sentence_of(enum wire_trouble trouble);
+/* These store why a function refuses, and give its status: `return WIRE_REFUSE(ret_why, TORC_FULL, "...")`. */
+#define WIRE_REFUSE(ret_why, status, words)       (*(ret_why) = WIRE_PLAIN(words), (status))
+#define WIRE_REFUSE_FOR(ret_why, status, trouble) (*(ret_why) = wire_sentence_of(trouble), (status))
 
 /* Whether this version knows the code, and its row advises a command. */
 bool wire_trouble_has_command(uint32_t code);

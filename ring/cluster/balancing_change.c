@@ -38,38 +38,36 @@ uint32_t cluster_balancing_note(struct cluster_map *map, const Torc__Wire__Decis
 
 /* Whether each of the ids names a shard of the map, and there is one value for each. */
 static enum torc_status check_shards(const struct cluster_map *map, const uint32_t *ids,
-                                     size_t count, size_t value_count, const char **ret_text)
+                                     size_t count, size_t value_count,
+                                     struct wire_sentence *ret_why)
 {
-    if (count != value_count || count > CLUSTER_GROUPS_MAX) {
-        *ret_text = "there must be one value for each of at most 4096 shards";
-        return TORC_INVALID;
-    }
+    if (count != value_count || count > CLUSTER_GROUPS_MAX)
+        return WIRE_REFUSE(ret_why, TORC_INVALID,
+                           "there must be one value for each of at most 4096 shards");
     for (size_t i = 0; i < count; i++) {
-        if (ids[i] == CLUSTER_PLACEMENT_GROUP || cluster_map_find_group(map, ids[i]) == NULL) {
-            *ret_text = wire_trouble_text(WIRE_TROUBLE_NO_SUCH_SHARD);
-            return TORC_NOT_FOUND;
-        }
+        if (ids[i] == CLUSTER_PLACEMENT_GROUP || cluster_map_find_group(map, ids[i]) == NULL)
+            return WIRE_REFUSE_FOR(ret_why, TORC_NOT_FOUND, WIRE_TROUBLE_NO_SUCH_SHARD);
     }
     return TORC_OK;
 }
 
 enum torc_status cluster_balancing_choose(struct cluster_map *map,
                                           const Torc__Wire__BalanceChoice *choice,
-                                          bool *ret_changed, const char **ret_text)
+                                          bool *ret_changed, struct wire_sentence *ret_why)
 {
     TORC_ASSERT(map->feature_level >= CLUSTER_LEVEL_BALANCE);
     enum torc_status status =
-        check_shards(map, choice->groups, choice->n_groups, choice->n_weights, ret_text);
+        check_shards(map, choice->groups, choice->n_groups, choice->n_weights, ret_why);
     if (status != TORC_OK)
         return status;
     bool fits = choice->by <= CLUSTER_BY_LOAD;
     for (size_t i = 0; i < choice->n_weights; i++)
         fits &= choice->weights[i] <= CLUSTER_WEIGHT_MAX;
-    if (!fits) {
-        *ret_text = "a cluster is balanced by vnodes (0), size (1) or load (2), with weights of at "
-                    "most a million";
-        return TORC_INVALID;
-    }
+    if (!fits)
+        return WIRE_REFUSE(
+            ret_why, TORC_INVALID,
+            "a cluster is balanced by vnodes (0), size (1) or load (2), with weights of at "
+            "most a million");
     uint32_t before[CLUSTER_GROUPS_MAX];
     for (uint32_t g = 0; g < map->group_count; g++)
         before[g] = cluster_map_weight(&map->groups[g]);
@@ -84,14 +82,12 @@ enum torc_status cluster_balancing_choose(struct cluster_map *map,
 
 enum torc_status cluster_balancing_set_auto(struct cluster_map *map,
                                             const Torc__Wire__AutoBalance *change,
-                                            const char **ret_text)
+                                            struct wire_sentence *ret_why)
 {
     struct cluster_auto_balance automatic = cluster_auto_balance_read(change);
     const char *flaw = cluster_auto_balance_flaw(&automatic);
-    if (flaw != NULL) {
-        *ret_text = flaw;
-        return TORC_INVALID;
-    }
+    if (flaw != NULL)
+        return WIRE_REFUSE(ret_why, TORC_INVALID, flaw);
     map->version += !cluster_auto_balance_equal(&automatic, &map->balancing.automatic);
     map->balancing.automatic = automatic;
     return TORC_OK;
@@ -99,17 +95,16 @@ enum torc_status cluster_balancing_set_auto(struct cluster_map *map,
 
 enum torc_status cluster_balancing_set_leaders(struct cluster_map *map,
                                                const Torc__Wire__SetLeaders *change,
-                                               const char **ret_text)
+                                               struct wire_sentence *ret_why)
 {
     const Torc__Wire__WantedLeaders *leaders = change->leaders;
-    if (change->map_version != 0 && change->map_version != map->version) {
-        *ret_text = "the map has changed since the leaders were planned; plan them again";
-        return TORC_STALE;
-    }
+    if (change->map_version != 0 && change->map_version != map->version)
+        return WIRE_REFUSE(ret_why, TORC_STALE,
+                           "the map has changed since the leaders were planned; plan them again");
     enum torc_status status =
         leaders == NULL
             ? TORC_OK
-            : check_shards(map, leaders->groups, leaders->n_groups, leaders->n_nodes, ret_text);
+            : check_shards(map, leaders->groups, leaders->n_groups, leaders->n_nodes, ret_why);
     if (status != TORC_OK)
         return status;
     uint32_t before[CLUSTER_GROUPS_MAX], count = 0;

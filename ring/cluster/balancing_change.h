@@ -6,22 +6,24 @@
 #define TORC_RING_CLUSTER_BALANCING_CHANGE_H
 
 #include "lib/base/status.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/torc.pb-c.h"
 
 enum torc_status cluster_balancing_set_auto(struct cluster_map *map,
                                             const Torc__Wire__AutoBalance *change,
-                                            const char **ret_text) TORC_MUST_CHECK;
+                                            struct wire_sentence *ret_why) TORC_MUST_CHECK;
 enum torc_status cluster_balancing_set_leaders(struct cluster_map *map,
                                                const Torc__Wire__SetLeaders *change,
-                                               const char **ret_text) TORC_MUST_CHECK;
+                                               struct wire_sentence *ret_why) TORC_MUST_CHECK;
 
 /* The next two are parts of other changes, and leave the map's version to them. */
 
 /* Replaces the measure and all weights. *ret_changed: they were other ones before. */
 enum torc_status cluster_balancing_choose(struct cluster_map *map,
                                           const Torc__Wire__BalanceChoice *choice,
-                                          bool *ret_changed, const char **ret_text) TORC_MUST_CHECK;
+                                          bool *ret_changed,
+                                          struct wire_sentence *ret_why) TORC_MUST_CHECK;
 
 /* Keeps the decision to move `count` things, and drops the oldest one if there is no room. Returns its number.
  * Does nothing and returns 0 if `decision` is NULL, `count` is 0, or the feature level is too low. */

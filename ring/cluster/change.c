@@ -23,26 +23,24 @@ static const char full_text[] = "the map has no room for more shards";
 /* A node builds a replica only after this change. So a replica whose data is lost is never built a
  * second time: it would have forgotten what it promised. */
 static enum torc_status mark_used(struct cluster_map *map, const Torc__Wire__MarkUsed *change,
-                                  const char **ret_text)
+                                  struct wire_sentence *ret_why)
 {
     struct cluster_map_replica *replica = cluster_map_find_replica(map, change->replica);
     const struct cluster_map_node *node = cluster_map_find_node(map, change->node);
-    if (replica == NULL || node == NULL || replica->node != change->node) {
-        *ret_text = "the map has no such replica on that node";
-        return TORC_NOT_FOUND;
-    }
+    if (replica == NULL || node == NULL || replica->node != change->node)
+        return WIRE_REFUSE(ret_why, TORC_NOT_FOUND, "the map has no such replica on that node");
     if (change->storage.len != WIRE_ID_SIZE ||
-        memcmp(change->storage.data, node->storage.bytes, WIRE_ID_SIZE) != 0) {
-        *ret_text = "the node's storage id is not the one in the map";
-        return TORC_FOREIGN;
-    }
+        memcmp(change->storage.data, node->storage.bytes, WIRE_ID_SIZE) != 0)
+        return WIRE_REFUSE(ret_why, TORC_FOREIGN,
+                           "the node's storage id is not the one in the map");
     if (replica->used) {
         /* The same incarnation asks again, because it missed the answer. It has built nothing
          * yet. */
         if (replica->used_by != 0 && replica->used_by == change->incarnation)
             return TORC_OK;
-        *ret_text = "the replica was built before, and is never built again under the same id";
-        return TORC_EXISTS;
+        return WIRE_REFUSE(
+            ret_why, TORC_EXISTS,
+            "the replica was built before, and is never built again under the same id");
     }
     replica->used = true;
     replica->used_by = change->incarnation;
@@ -54,7 +52,8 @@ static enum torc_status mark_all_used(struct cluster_map *map,
                                       const Torc__Wire__MarkAllUsed *change)
 {
     uint64_t version = map->version;
-    const char *ignored; /* The node learns from the next map which of its marks were taken. */
+    struct wire_sentence
+        ignored; /* The node learns from the next map which of its marks were taken. */
     for (size_t i = 0; i < change->n_marks; i++)
         mark_used(map, change->marks[i], &ignored);
     map->version = version + (map->version != version);
@@ -81,17 +80,17 @@ static void begin_moves(struct cluster_map *map)
 
 /* Lists the groups that were removed below CLUSTER_LEVEL_CLOSES. The map may have been old, so any
  * of them may still own a vnode. Their leaders ask for their return (return_group). */
-static enum torc_status begin_closing(struct cluster_map *map, const char **ret_text)
+static enum torc_status begin_closing(struct cluster_map *map, struct wire_sentence *ret_why)
 {
     uint32_t ids[CLUSTER_UNASKED_MAX], count = 0;
     for (uint32_t id = 1; id < next_group(map); id++) {
         if (cluster_map_find_group(map, id) != NULL)
             continue;
-        if (count == CLUSTER_UNASKED_MAX) {
-            *ret_text = "more than 4096 shards were removed below this feature level: the map "
-                        "cannot list them";
-            return TORC_FULL;
-        }
+        if (count == CLUSTER_UNASKED_MAX)
+            return WIRE_REFUSE(
+                ret_why, TORC_FULL,
+                "more than 4096 shards were removed below this feature level: the map "
+                "cannot list them");
         ids[count++] = id;
     }
     cluster_map_set_unasked(map, ids, count);
@@ -99,20 +98,18 @@ static enum torc_status begin_closing(struct cluster_map *map, const char **ret_
 }
 
 static enum torc_status raise_level(struct cluster_map *map, const Torc__Wire__RaiseLevel *change,
-                                    const char **ret_text)
+                                    struct wire_sentence *ret_why)
 {
-    if (change->level > TORC_LEVEL_MAX) {
-        *ret_text = "this feature level needs a newer version than torc " TORC_VERSION;
-        return TORC_NEWER;
-    }
-    if (change->level < map->feature_level) {
-        *ret_text = "the cluster's feature level is higher already, and never goes down";
-        return TORC_STALE;
-    }
+    if (change->level > TORC_LEVEL_MAX)
+        return WIRE_REFUSE(ret_why, TORC_NEWER,
+                           "this feature level needs a newer version than torc " TORC_VERSION);
+    if (change->level < map->feature_level)
+        return WIRE_REFUSE(ret_why, TORC_STALE,
+                           "the cluster's feature level is higher already, and never goes down");
     if (change->level == map->feature_level)
         return TORC_OK;
     if (map->feature_level < CLUSTER_LEVEL_CLOSES && change->level >= CLUSTER_LEVEL_CLOSES) {
-        enum torc_status status = begin_closing(map, ret_text);
+        enum torc_status status = begin_closing(map, ret_why);
         if (status != TORC_OK)
             return status;
     }
@@ -127,77 +124,63 @@ static enum torc_status raise_level(struct cluster_map *map, const Torc__Wire__R
 
 /* Whether the nodes can have one voter each of a new group. */
 static enum torc_status check_nodes(const struct cluster_map *map,
-                                    const Torc__Wire__AddGroup *change, const char **ret_text)
+                                    const Torc__Wire__AddGroup *change,
+                                    struct wire_sentence *ret_why)
 {
-    if (change->n_nodes == 0 || change->n_nodes > CLUSTER_NEW_REPLICAS_MAX) {
-        *ret_text = "a shard has 1 to 7 replicas";
-        return TORC_INVALID;
-    }
+    if (change->n_nodes == 0 || change->n_nodes > CLUSTER_NEW_REPLICAS_MAX)
+        return WIRE_REFUSE(ret_why, TORC_INVALID, "a shard has 1 to 7 replicas");
     for (size_t i = 0; i < change->n_nodes; i++) {
-        if (cluster_map_find_node(map, change->nodes[i]) == NULL) {
-            *ret_text = "the map does not have one of the nodes; `torc-admin status` lists them";
-            return TORC_NOT_FOUND;
-        }
-        if (cluster_map_find_node(map, change->nodes[i])->state != CLUSTER_NODE_ACTIVE) {
-            *ret_text = "one of the nodes is being drained, and gets no replicas";
-            return TORC_CONDITION;
-        }
+        if (cluster_map_find_node(map, change->nodes[i]) == NULL)
+            return WIRE_REFUSE_FOR(ret_why, TORC_NOT_FOUND, WIRE_TROUBLE_UNKNOWN_NODES);
+        if (cluster_map_find_node(map, change->nodes[i])->state != CLUSTER_NODE_ACTIVE)
+            return WIRE_REFUSE(ret_why, TORC_CONDITION,
+                               "one of the nodes is being drained, and gets no replicas");
         for (size_t j = 0; j < i; j++) {
-            if (change->nodes[j] == change->nodes[i]) {
-                *ret_text = "the replicas of a shard lie on distinct nodes";
-                return TORC_INVALID;
-            }
+            if (change->nodes[j] == change->nodes[i])
+                return WIRE_REFUSE(ret_why, TORC_INVALID,
+                                   "the replicas of a shard lie on distinct nodes");
         }
     }
     return TORC_OK;
 }
 
 static enum torc_status check_new_id(const struct cluster_map *map, uint32_t id,
-                                     const char **ret_text)
+                                     struct wire_sentence *ret_why)
 {
-    if (id < map->next_group) {
-        *ret_text = "the shard's id was given out before";
-        return TORC_EXISTS;
-    }
-    if (id > map->next_group) {
-        *ret_text = "the shard's id is not the next one of the map";
-        return TORC_STALE;
-    }
-    if (map->group_count == CLUSTER_GROUPS_MAX || id == UINT32_MAX) {
-        *ret_text = full_text;
-        return TORC_FULL;
-    }
+    if (id < map->next_group)
+        return WIRE_REFUSE(ret_why, TORC_EXISTS, "the shard's id was given out before");
+    if (id > map->next_group)
+        return WIRE_REFUSE(ret_why, TORC_STALE, "the shard's id is not the next one of the map");
+    if (map->group_count == CLUSTER_GROUPS_MAX || id == UINT32_MAX)
+        return WIRE_REFUSE(ret_why, TORC_FULL, full_text);
     return TORC_OK;
 }
 
 static enum torc_status check_consensus(const struct cluster_map *map, uint32_t consensus,
-                                        const char **ret_text)
+                                        struct wire_sentence *ret_why)
 {
     uint32_t level = cluster_protocols_level(consensus, map->commit);
-    if (level == 0) {
-        *ret_text =
-            "torc " TORC_VERSION " knows only Multi-Paxos (1) and Raft (2) as a shard's consensus";
-        return TORC_INVALID;
-    }
-    if (level > map->feature_level) {
-        *ret_text = wire_trouble_text(WIRE_TROUBLE_LEVEL_TOO_LOW);
-        return TORC_UNSUPPORTED;
-    }
+    if (level == 0)
+        return WIRE_REFUSE(ret_why, TORC_INVALID,
+                           "torc " TORC_VERSION
+                           " knows only Multi-Paxos (1) and Raft (2) as a shard's consensus");
+    if (level > map->feature_level)
+        return WIRE_REFUSE_FOR(ret_why, TORC_UNSUPPORTED, WIRE_TROUBLE_LEVEL_TOO_LOW);
     return TORC_OK;
 }
 
 static enum torc_status add_group(struct cluster_map *map, const Torc__Wire__AddGroup *change,
-                                  const char **ret_text)
+                                  struct wire_sentence *ret_why)
 {
     struct cluster_map_group group = {.id = change->id,
                                       .consensus = change->consensus == 0 ? map->groups[0].consensus
                                                                           : change->consensus,
                                       .replica_count = (uint32_t)change->n_nodes};
-    enum torc_status status = check_consensus(map, group.consensus, ret_text);
+    enum torc_status status = check_consensus(map, group.consensus, ret_why);
     if (status == TORC_OK)
-        status = check_nodes(map, change, ret_text);
+        status = check_nodes(map, change, ret_why);
     if (status == TORC_OK)
-        status = check_new_id(map, change->id, ret_text);
+        status = check_new_id(map, change->id, ret_why);
     if (status != TORC_OK)
         return status;
     for (uint32_t i = 0; i < group.replica_count; i++)
@@ -213,17 +196,13 @@ static enum torc_status add_group(struct cluster_map *map, const Torc__Wire__Add
 
 /* Whether no vnode has the group as its owner or target in the map. */
 static enum torc_status check_unneeded(const struct cluster_map *map, uint32_t group,
-                                       const char **ret_text)
+                                       struct wire_sentence *ret_why)
 {
     for (size_t vnode = 0; vnode < (size_t)1 << map->vnode_bits; vnode++) {
-        if (map->owners[vnode] == group) {
-            *ret_text = "the shard still owns vnodes";
-            return TORC_CONDITION;
-        }
-        if (map->targets[vnode] == group) {
-            *ret_text = "vnodes are to move to the shard";
-            return TORC_CONDITION;
-        }
+        if (map->owners[vnode] == group)
+            return WIRE_REFUSE(ret_why, TORC_CONDITION, "the shard still owns vnodes");
+        if (map->targets[vnode] == group)
+            return WIRE_REFUSE(ret_why, TORC_CONDITION, "vnodes are to move to the shard");
     }
     return TORC_OK;
 }
@@ -231,20 +210,17 @@ static enum torc_status check_unneeded(const struct cluster_map *map, uint32_t g
 /* Marks the group as closing. The map may lag behind the groups' logs, so the group leaves the map
  * only after its leader has closed its log (close_group). */
 static enum torc_status remove_group(struct cluster_map *map, const Torc__Wire__RemoveGroup *change,
-                                     const char **ret_text)
+                                     struct wire_sentence *ret_why)
 {
-    if (change->id == CLUSTER_PLACEMENT_GROUP) {
-        *ret_text = "shard 0 holds the cluster map and is never removed";
-        return TORC_INVALID;
-    }
-    if (change->id >= map->next_group) {
-        *ret_text = "there was never a shard with this id";
-        return TORC_NOT_FOUND;
-    }
+    if (change->id == CLUSTER_PLACEMENT_GROUP)
+        return WIRE_REFUSE(ret_why, TORC_INVALID,
+                           "shard 0 holds the cluster map and is never removed");
+    if (change->id >= map->next_group)
+        return WIRE_REFUSE(ret_why, TORC_NOT_FOUND, "there was never a shard with this id");
     const struct cluster_map_group *group = cluster_map_find_group(map, change->id);
     if (group == NULL || group->closing)
         return TORC_OK; /* It was removed before. */
-    enum torc_status status = check_unneeded(map, change->id, ret_text);
+    enum torc_status status = check_unneeded(map, change->id, ret_why);
     if (status != TORC_OK)
         return status;
     if (map->feature_level < CLUSTER_LEVEL_CLOSES)
@@ -256,16 +232,14 @@ static enum torc_status remove_group(struct cluster_map *map, const Torc__Wire__
 }
 
 static enum torc_status close_group(struct cluster_map *map, const Torc__Wire__CloseGroup *change,
-                                    const char **ret_text)
+                                    struct wire_sentence *ret_why)
 {
     const struct cluster_map_group *group = cluster_map_find_group(map, change->id);
     if (group == NULL)
         return TORC_OK; /* It was removed before. */
-    if (!group->closing) {
-        *ret_text = "the removal of the shard was not asked for";
-        return TORC_INVALID;
-    }
-    enum torc_status status = check_unneeded(map, change->id, ret_text);
+    if (!group->closing)
+        return WIRE_REFUSE(ret_why, TORC_INVALID, "the removal of the shard was not asked for");
+    enum torc_status status = check_unneeded(map, change->id, ret_why);
     if (status != TORC_OK)
         return status;
     cluster_map_remove_group(map, change->id);
@@ -283,19 +257,15 @@ static bool is_unasked(const struct cluster_map *map, uint32_t id)
 /* Takes back a group that was removed below CLUSTER_LEVEL_CLOSES, as a closing one. So its log is
  * closed before it goes for good. */
 static enum torc_status return_group(struct cluster_map *map, const Torc__Wire__ReturnGroup *change,
-                                     const char **ret_text)
+                                     struct wire_sentence *ret_why)
 {
     struct cluster_map_group group;
-    if (change->group == NULL || !cluster_group_read(change->group, &group)) {
-        *ret_text = "the change does not say which shard comes back";
-        return TORC_INVALID;
-    }
+    if (change->group == NULL || !cluster_group_read(change->group, &group))
+        return WIRE_REFUSE(ret_why, TORC_INVALID, "the change does not say which shard comes back");
     if (!is_unasked(map, group.id))
         return TORC_OK; /* It came back before, or its log is closed. */
-    if (map->group_count == CLUSTER_GROUPS_MAX) {
-        *ret_text = full_text;
-        return TORC_FULL;
-    }
+    if (map->group_count == CLUSTER_GROUPS_MAX)
+        return WIRE_REFUSE(ret_why, TORC_FULL, full_text);
     uint32_t unasked[CLUSTER_UNASKED_MAX], unasked_count = map->unasked_count;
     memcpy(unasked, map->unasked, unasked_count * sizeof(*unasked));
     group.closing = true;
@@ -306,8 +276,8 @@ static enum torc_status return_group(struct cluster_map *map, const Torc__Wire__
     if (cluster_map_flaw(map) != NULL) {
         cluster_map_remove_group(map, group.id);
         cluster_map_set_unasked(map, unasked, unasked_count);
-        *ret_text = "the shard that comes back does not fit into the map";
-        return TORC_INVALID;
+        return WIRE_REFUSE(ret_why, TORC_INVALID,
+                           "the shard that comes back does not fit into the map");
     }
     map->version++;
     return TORC_OK;
@@ -317,20 +287,15 @@ static enum torc_status return_group(struct cluster_map *map, const Torc__Wire__
 
 /* Whether there is such a vnode, and the group can own it. */
 static enum torc_status check_owner(const struct cluster_map *map, uint32_t vnode, uint32_t group,
-                                    const char **ret_text)
+                                    struct wire_sentence *ret_why)
 {
-    if (vnode >> map->vnode_bits != 0) {
-        *ret_text = "the ring does not have one of the vnodes";
-        return TORC_INVALID;
-    }
-    if (group == CLUSTER_PLACEMENT_GROUP) {
-        *ret_text = "shard 0 holds the cluster map and never owns vnodes";
-        return TORC_INVALID;
-    }
-    if (cluster_map_find_group(map, group) == NULL) {
-        *ret_text = "the map does not have one of the shards";
-        return TORC_NOT_FOUND;
-    }
+    if (vnode >> map->vnode_bits != 0)
+        return WIRE_REFUSE(ret_why, TORC_INVALID, "the ring does not have one of the vnodes");
+    if (group == CLUSTER_PLACEMENT_GROUP)
+        return WIRE_REFUSE(ret_why, TORC_INVALID,
+                           "shard 0 holds the cluster map and never owns vnodes");
+    if (cluster_map_find_group(map, group) == NULL)
+        return WIRE_REFUSE(ret_why, TORC_NOT_FOUND, "the map does not have one of the shards");
     return TORC_OK;
 }
 
@@ -342,28 +307,23 @@ static void give_order(struct cluster_map *map, uint32_t vnode)
 }
 
 static enum torc_status set_targets(struct cluster_map *map, const Torc__Wire__SetTargets *change,
-                                    const char **ret_text)
+                                    struct wire_sentence *ret_why)
 {
-    if (change->map_version != 0 && change->map_version != map->version) {
-        *ret_text = "the map has changed since the targets were planned; plan them again";
-        return TORC_STALE;
-    }
-    if (change->n_vnodes != change->n_targets) {
-        *ret_text = "there must be one target for each vnode";
-        return TORC_INVALID;
-    }
+    if (change->map_version != 0 && change->map_version != map->version)
+        return WIRE_REFUSE(ret_why, TORC_STALE,
+                           "the map has changed since the targets were planned; plan them again");
+    if (change->n_vnodes != change->n_targets)
+        return WIRE_REFUSE(ret_why, TORC_INVALID, "there must be one target for each vnode");
     for (size_t i = 0; i < change->n_vnodes; i++) {
-        enum torc_status status = check_owner(map, change->vnodes[i], change->targets[i], ret_text);
+        enum torc_status status = check_owner(map, change->vnodes[i], change->targets[i], ret_why);
         if (status != TORC_OK)
             return status;
-        if (cluster_map_find_group(map, change->targets[i])->closing) {
-            *ret_text = "one of the shards is being removed";
-            return TORC_CONDITION;
-        }
+        if (cluster_map_find_group(map, change->targets[i])->closing)
+            return WIRE_REFUSE(ret_why, TORC_CONDITION, "one of the shards is being removed");
     }
     bool remembers = map->feature_level >= CLUSTER_LEVEL_BALANCE, chose = false;
     if (remembers && change->choice != NULL) {
-        enum torc_status status = cluster_balancing_choose(map, change->choice, &chose, ret_text);
+        enum torc_status status = cluster_balancing_choose(map, change->choice, &chose, ret_why);
         if (status != TORC_OK)
             return status;
     }
@@ -399,17 +359,15 @@ static bool names_missing_group(const struct cluster_map *map, const Torc__Wire_
 }
 
 static enum torc_status publish(struct cluster_map *map, const Torc__Wire__Publish *change,
-                                const char **ret_text)
+                                struct wire_sentence *ret_why)
 {
     for (size_t i = 0; i < change->n_owners; i++) {
         const Torc__Wire__VnodeOwner *row = change->owners[i];
-        if (row->epoch >= CHANGE_EPOCH_MAX) {
-            *ret_text = "no vnode has so high an epoch";
-            return TORC_INVALID;
-        }
+        if (row->epoch >= CHANGE_EPOCH_MAX)
+            return WIRE_REFUSE(ret_why, TORC_INVALID, "no vnode has so high an epoch");
         if (is_known(map, row) || names_missing_group(map, row))
             continue;
-        enum torc_status status = check_owner(map, row->vnode, row->group, ret_text);
+        enum torc_status status = check_owner(map, row->vnode, row->group, ret_why);
         if (status != TORC_OK)
             return status;
     }
@@ -450,13 +408,11 @@ static enum torc_status set_keyspace_events(struct cluster_map *map, uint32_t cl
 
 /* A higher quota opens the database at once. A lower one must not. */
 static enum torc_status set_quota(struct cluster_map *map, const Torc__Wire__SetQuota *change,
-                                  const char **ret_text)
+                                  struct wire_sentence *ret_why)
 {
     struct cluster_quotas *quotas = &map->quotas;
-    if (change->database >= BASE_DATABASES_MAX) {
-        *ret_text = "the databases have the numbers 0 to 255";
-        return TORC_INVALID;
-    }
+    if (change->database >= BASE_DATABASES_MAX)
+        return WIRE_REFUSE(ret_why, TORC_INVALID, "the databases have the numbers 0 to 255");
     uint8_t database = (uint8_t)change->database;
     map->version += quotas->bytes[database] != change->bytes;
     cluster_quotas_set(quotas, database, change->bytes,
@@ -466,24 +422,23 @@ static enum torc_status set_quota(struct cluster_map *map, const Torc__Wire__Set
 }
 
 static enum torc_status judge_quotas(struct cluster_map *map, const Torc__Wire__Quotas *change,
-                                     const char **ret_text)
+                                     struct wire_sentence *ret_why)
 {
     struct cluster_quotas judged;
     if (!cluster_quotas_read(change, &judged) ||
-        memcmp(judged.bytes, map->quotas.bytes, sizeof(judged.bytes)) != 0) {
-        *ret_text = "the quotas have changed meanwhile";
-        return TORC_STALE;
-    }
+        memcmp(judged.bytes, map->quotas.bytes, sizeof(judged.bytes)) != 0)
+        return WIRE_REFUSE(ret_why, TORC_STALE, "the quotas have changed meanwhile");
     map->version += memcmp(judged.states, map->quotas.states, sizeof(judged.states)) != 0;
     map->quotas = judged;
     return TORC_OK;
 }
 
 static enum torc_status set_config(struct cluster_map *map, const Torc__Wire__Config *change,
-                                   const char **ret_text)
+                                   struct wire_sentence *ret_why)
 {
     uint64_t version = map->config.version;
-    enum torc_status status = cluster_config_change(&map->config, change, map->allocator, ret_text);
+    enum torc_status status =
+        cluster_config_change(&map->config, change, map->allocator, &ret_why->text);
     map->version += map->config.version != version;
     return status;
 }
@@ -548,78 +503,73 @@ static bool reshapes(Torc__Wire__Place__ChangeCase change)
 }
 
 static enum torc_status apply(struct cluster_map *map, const Torc__Wire__Place *place,
-                              const char **ret_text)
+                              struct wire_sentence *ret_why)
 {
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_MARK_USED)
-        return mark_used(map, place->mark_used, ret_text);
+        return mark_used(map, place->mark_used, ret_why);
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
-        return raise_level(map, place->raise_level, ret_text);
+        return raise_level(map, place->raise_level, ret_why);
     if (place->change_case != TORC__WIRE__PLACE__CHANGE__NOT_SET &&
-        map->feature_level < level_of(place->change_case)) {
-        *ret_text = wire_trouble_text(WIRE_TROUBLE_LEVEL_TOO_LOW);
-        return TORC_UNSUPPORTED;
-    }
-    if (cluster_map_is_loading(map) && reshapes(place->change_case)) {
-        *ret_text = wire_trouble_text(cluster_loading_trouble(map));
-        return TORC_CONDITION;
-    }
+        map->feature_level < level_of(place->change_case))
+        return WIRE_REFUSE_FOR(ret_why, TORC_UNSUPPORTED, WIRE_TROUBLE_LEVEL_TOO_LOW);
+    if (cluster_map_is_loading(map) && reshapes(place->change_case))
+        return WIRE_REFUSE_FOR(ret_why, TORC_CONDITION, cluster_loading_trouble(map));
     switch (place->change_case) {
     case TORC__WIRE__PLACE__CHANGE_SET_LIMITS:
-        return cluster_settings_set_limits(map, place->set_limits, ret_text);
+        return cluster_settings_set_limits(map, place->set_limits, ret_why);
     case TORC__WIRE__PLACE__CHANGE_SET_LOADING:
-        return cluster_settings_set_loading(map, place->set_loading, ret_text);
+        return cluster_settings_set_loading(map, place->set_loading, ret_why);
     case TORC__WIRE__PLACE__CHANGE_SET_HISTORY:
-        return cluster_settings_set_history(map, place->set_history, ret_text);
+        return cluster_settings_set_history(map, place->set_history, ret_why);
     case TORC__WIRE__PLACE__CHANGE_SET_INDEX:
-        return cluster_settings_set_index(map, place->set_index, ret_text);
+        return cluster_settings_set_index(map, place->set_index, ret_why);
     case TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER:
-        return cluster_order_change(map, place->change_order, ret_text);
+        return cluster_order_change(map, place->change_order, ret_why);
     case TORC__WIRE__PLACE__CHANGE_ADD_GROUP:
-        return add_group(map, place->add_group, ret_text);
+        return add_group(map, place->add_group, ret_why);
     case TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP:
-        return remove_group(map, place->remove_group, ret_text);
+        return remove_group(map, place->remove_group, ret_why);
     case TORC__WIRE__PLACE__CHANGE_SET_TARGETS:
-        return set_targets(map, place->set_targets, ret_text);
+        return set_targets(map, place->set_targets, ret_why);
     case TORC__WIRE__PLACE__CHANGE_PUBLISH:
-        return publish(map, place->publish, ret_text);
+        return publish(map, place->publish, ret_why);
     case TORC__WIRE__PLACE__CHANGE_SET_MOVES:
         return set_moves(map, place->set_moves);
     case TORC__WIRE__PLACE__CHANGE_SET_KEYSPACE_EVENTS:
         return set_keyspace_events(map, place->set_keyspace_events->classes);
     case TORC__WIRE__PLACE__CHANGE_SET_QUOTA:
-        return set_quota(map, place->set_quota, ret_text);
+        return set_quota(map, place->set_quota, ret_why);
     case TORC__WIRE__PLACE__CHANGE_JUDGE_QUOTAS:
-        return judge_quotas(map, place->judge_quotas, ret_text);
+        return judge_quotas(map, place->judge_quotas, ret_why);
     case TORC__WIRE__PLACE__CHANGE_SET_AUTO_BALANCE:
-        return cluster_balancing_set_auto(map, place->set_auto_balance, ret_text);
+        return cluster_balancing_set_auto(map, place->set_auto_balance, ret_why);
     case TORC__WIRE__PLACE__CHANGE_SET_LEADERS:
-        return cluster_balancing_set_leaders(map, place->set_leaders, ret_text);
+        return cluster_balancing_set_leaders(map, place->set_leaders, ret_why);
     case TORC__WIRE__PLACE__CHANGE_SET_CONFIG:
-        return set_config(map, place->set_config, ret_text);
+        return set_config(map, place->set_config, ret_why);
     case TORC__WIRE__PLACE__CHANGE_CLOSE_GROUP:
-        return close_group(map, place->close_group, ret_text);
+        return close_group(map, place->close_group, ret_why);
     case TORC__WIRE__PLACE__CHANGE_RETURN_GROUP:
-        return return_group(map, place->return_group, ret_text);
+        return return_group(map, place->return_group, ret_why);
     case TORC__WIRE__PLACE__CHANGE_MARK_ALL_USED:
         return mark_all_used(map, place->mark_all_used);
     case TORC__WIRE__PLACE__CHANGE_RECOVER_OPEN:
-        return cluster_recovery_end(map, place->recover_open, ret_text);
+        return cluster_recovery_end(map, place->recover_open, &ret_why->text);
     case TORC__WIRE__PLACE__CHANGE__NOT_SET:
-        *ret_text = cluster_change_unknown(place);
-        return TORC_UNSUPPORTED;
+        return WIRE_REFUSE(ret_why, TORC_UNSUPPORTED, cluster_change_unknown(place));
     default:
-        return cluster_nodes_change(map, place, ret_text);
+        return cluster_nodes_change(map, place, ret_why);
     }
 }
 
 /* The change and the order's progress are one version of the map, so no later leader plans that change again. */
 static enum torc_status apply_step(struct cluster_map *map, const Torc__Wire__Place *place,
-                                   const char **ret_text)
+                                   struct wire_sentence *ret_why)
 {
     uint64_t version = map->version;
-    enum torc_status status = cluster_order_check_step(&map->order, place, ret_text);
+    enum torc_status status = cluster_order_check_step(&map->order, place, ret_why);
     if (status == TORC_OK)
-        status = apply(map, place, ret_text);
+        status = apply(map, place, ret_why);
     if (status != TORC_OK)
         return status;
     cluster_order_advance(&map->order, place);
@@ -627,38 +577,52 @@ static enum torc_status apply_step(struct cluster_map *map, const Torc__Wire__Pl
     return TORC_OK;
 }
 
-enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire__Place *place,
-                                      const char **ret_text)
+static enum torc_status change_map(struct cluster_map *map, const Torc__Wire__Place *place,
+                                   struct wire_sentence *ret_why)
 {
-    *ret_text = "";
     if (place->order_step != NULL && map->feature_level >= CLUSTER_LEVEL_ORDERS)
-        return apply_step(map, place, ret_text);
+        return apply_step(map, place, ret_why);
     if (cluster_order_is_exclusive(&map->order) && reshapes(place->change_case) &&
-        !TORC_MUTANT(ORDER_NOT_EXCLUSIVE)) {
-        *ret_text = wire_trouble_text(cluster_order_busy_trouble(&map->order));
-        return TORC_CONDITION;
-    }
-    return apply(map, place, ret_text);
+        !TORC_MUTANT(ORDER_NOT_EXCLUSIVE))
+        return WIRE_REFUSE_FOR(ret_why, TORC_CONDITION, cluster_order_busy_trouble(&map->order));
+    return apply(map, place, ret_why);
 }
 
-enum torc_status cluster_change_access(struct cluster_map *map, struct access_record *record,
-                                       const Torc__Wire__ChangeAccess *change,
-                                       const char **ret_text)
+static enum torc_status change_access(struct cluster_map *map, struct access_record *record,
+                                      const Torc__Wire__ChangeAccess *change,
+                                      struct wire_sentence *ret_why)
 {
-    if (map->feature_level < CLUSTER_LEVEL_ACCESS) {
-        *ret_text = wire_trouble_text(WIRE_TROUBLE_LEVEL_TOO_LOW);
-        return TORC_UNSUPPORTED;
-    }
+    if (map->feature_level < CLUSTER_LEVEL_ACCESS)
+        return WIRE_REFUSE_FOR(ret_why, TORC_UNSUPPORTED, WIRE_TROUBLE_LEVEL_TOO_LOW);
     for (size_t i = 0; i < change->n_add_keys; i++) {
         /* An older node could not read a record that has this role. */
         if (change->add_keys[i]->role == ACCESS_ROLE_BACKUP &&
-            map->feature_level < CLUSTER_LEVEL_HISTORY) {
-            *ret_text = wire_trouble_text(WIRE_TROUBLE_LEVEL_TOO_LOW);
-            return TORC_UNSUPPORTED;
-        }
+            map->feature_level < CLUSTER_LEVEL_HISTORY)
+            return WIRE_REFUSE_FOR(ret_why, TORC_UNSUPPORTED, WIRE_TROUBLE_LEVEL_TOO_LOW);
     }
-    enum torc_status status = access_change_apply(record, change, ret_text);
+    enum torc_status status = access_change_apply(record, change, &ret_why->text);
     map->version += record->version != map->access_version;
     map->access_version = record->version;
+    return status;
+}
+
+enum torc_status cluster_change_decide(struct cluster_map *map, struct access_record *record,
+                                       const Torc__Wire__Place *place,
+                                       struct wire_sentence *ret_why)
+{
+    *ret_why = WIRE_PLAIN("");
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
+        return change_access(map, record, place->change_access, ret_why);
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_RECOVER_MEMBERS)
+        return cluster_recovery_begin(map, record, place->recover_members, &ret_why->text);
+    return change_map(map, place, ret_why);
+}
+
+enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire__Place *place,
+                                      const char **ret_text)
+{
+    struct wire_sentence why = WIRE_PLAIN("");
+    const enum torc_status status = change_map(map, place, &why);
+    *ret_text = why.text;
     return status;
 }

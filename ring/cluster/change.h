@@ -23,6 +23,7 @@
 
 #include "lib/access/record.h"
 #include "lib/base/status.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/torc.pb-c.h"
 
@@ -34,8 +35,9 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place);
 
 /*
  * Changes the map and raises its version. A change that was made before changes nothing, and is
- * TORC_OK too. After any other status the map is as it was, and *ret_text says what was wrong and
- * what would be right (static memory; "" after TORC_OK). wire_trouble_at gives its code.
+ * TORC_OK too. After any other status the map is as it was, and *ret_why says what was wrong and
+ * what would be right (static memory; "" after TORC_OK). CHANGE_ACCESS changes the record that belongs to the
+ * map, with the statuses of lib/access/change.h, and the map gets the record's version.
  *   TORC_INVALID      it makes no sense with any map
  *   TORC_NOT_FOUND    it names a node, group or replica that the map does not have
  *   TORC_EXISTS       the replica or group is there already
@@ -49,12 +51,12 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place);
  *   TORC_NEWER        the cluster rises to a level that this version does not know, so the node
  *                     must stop
  */
+enum torc_status cluster_change_decide(struct cluster_map *map, struct access_record *record,
+                                       const Torc__Wire__Place *place,
+                                       struct wire_sentence *ret_why) TORC_MUST_CHECK;
+/* The same for a map without its record, such as a plan's copy. It refuses CHANGE_ACCESS and RECOVER_MEMBERS
+ * (ring/cluster/recovery.h). */
 enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire__Place *place,
                                       const char **ret_text) TORC_MUST_CHECK;
-/* The same for CHANGE_ACCESS. The function above refuses it, and RECOVER_MEMBERS (ring/cluster/recovery.h). It changes the record that belongs to the
- * map, with the statuses of lib/access/change.h, and the map gets the record's version. */
-enum torc_status cluster_change_access(struct cluster_map *map, struct access_record *record,
-                                       const Torc__Wire__ChangeAccess *change,
-                                       const char **ret_text) TORC_MUST_CHECK;
 
 #endif /* TORC_RING_CLUSTER_CHANGE_H */

@@ -14,14 +14,8 @@
 struct change {
     struct cluster_map map;
     bool changed;
-    const char *text;
+    struct wire_sentence why;
 };
-
-static enum torc_status refuse(struct change *change, enum torc_status status, const char *text)
-{
-    change->text = text;
-    return status;
-}
 
 static struct cluster_map_node *node_of(struct cluster_map *map, uint32_t id)
 {
@@ -83,7 +77,7 @@ static enum torc_status replace(struct change *change, struct cluster_map_group 
     uint64_t order = group->order;
     const char *obstacle = cluster_group_replace(group, at, node, &change->map.next_replica);
     change->changed |= group->order != order;
-    return obstacle == NULL ? TORC_OK : refuse(change, TORC_CONDITION, obstacle);
+    return obstacle == NULL ? TORC_OK : WIRE_REFUSE(&change->why, TORC_CONDITION, obstacle);
 }
 
 static enum torc_status replace_by_id(struct change *change, uint64_t replica, uint32_t node)
@@ -126,24 +120,25 @@ static enum torc_status replace_replicas(struct change *change,
                                          const Torc__Wire__ReplaceReplicas *list)
 {
     if (list->n_replicas != list->n_nodes || list->n_replicas > CLUSTER_GROUPS_MAX)
-        return refuse(change, TORC_INVALID,
-                      "there must be one node for each of at most 4096 replicas");
+        return WIRE_REFUSE(&change->why, TORC_INVALID,
+                           "there must be one node for each of at most 4096 replicas");
     /* The copy has the next version already. */
     if (change->map.feature_level >= CLUSTER_LEVEL_BALANCE && list->map_version != 0 &&
         list->map_version != change->map.version - 1)
-        return refuse(change, TORC_STALE,
-                      "the map has changed since the moves were planned; plan them again");
+        return WIRE_REFUSE(&change->why, TORC_STALE,
+                           "the map has changed since the moves were planned; plan them again");
     uint32_t count = 0;
     enum torc_status status = TORC_OK;
     for (size_t i = 0; i < list->n_replicas && status == TORC_OK; i++) {
         const struct cluster_map_node *node = node_of(&change->map, list->nodes[i]);
         if (list->replicas[i] == 0 || list->replicas[i] >= change->map.next_replica)
-            return refuse(change, TORC_NOT_FOUND, "there was never a replica with this id");
+            return WIRE_REFUSE(&change->why, TORC_NOT_FOUND,
+                               "there was never a replica with this id");
         if (node == NULL)
-            return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
+            return WIRE_REFUSE_FOR(&change->why, TORC_NOT_FOUND, WIRE_TROUBLE_NO_SUCH_NODE);
         if (node->state != CLUSTER_NODE_ACTIVE)
-            return refuse(change, TORC_CONDITION,
-                          "the node is being drained, and gets no replicas");
+            return WIRE_REFUSE(&change->why, TORC_CONDITION,
+                               "the node is being drained, and gets no replicas");
         change->changed = false;
         status = replace_by_id(change, list->replicas[i], node->id);
         count += change->changed;
@@ -187,7 +182,7 @@ static enum torc_status report_members(struct change *change, const Torc__Wire__
     for (size_t i = 0; i < list->n_groups; i++) {
         struct cluster_map_group report;
         if (!cluster_group_read(list->groups[i], &report))
-            return refuse(change, TORC_INVALID, "a shard has too many members");
+            return WIRE_REFUSE(&change->why, TORC_INVALID, "a shard has too many members");
         const struct cluster_map_group *group = cluster_map_find_group(map, report.id);
         if (group != NULL && group->order > 0 && report.order <= group->order &&
             report.reported_slot >= group->reported_slot)
@@ -219,21 +214,22 @@ static enum torc_status add_node(struct change *change, const Torc__Wire__AddNod
     struct cluster_map *map = &change->map;
     struct cluster_map_node node = {0};
     if (add->node == NULL || !new_node_read(map, *add->node, &node))
-        return refuse(change, TORC_INVALID,
-                      "a node needs a storage id, and an address of at most 255 bytes");
+        return WIRE_REFUSE(&change->why, TORC_INVALID,
+                           "a node needs a storage id, and an address of at most 255 bytes");
     const struct cluster_map_node *known = node_of(map, node.id);
     if (known != NULL && memcmp(&known->storage, &node.storage, sizeof(node.storage)) == 0)
         return TORC_OK; /* It was added before. */
     if (cluster_map_had_node(map, node.id))
-        return refuse(change, TORC_EXISTS,
-                      "the cluster has had a node with this number; run the same command again");
+        return WIRE_REFUSE(
+            &change->why, TORC_EXISTS,
+            "the cluster has had a node with this number; run the same command again");
     if (map->node_count == CLUSTER_MAP_NODES_MAX ||
         map->node_count + map->former_node_count >= CLUSTER_FORMER_NODES_MAX)
-        return refuse(change, TORC_FULL,
-                      "a cluster has at most 256 nodes at once, and 65536 in its life");
+        return WIRE_REFUSE(&change->why, TORC_FULL,
+                           "a cluster has at most 256 nodes at once, and 65536 in its life");
     struct cluster_map_node *old = node_of(map, add->replaces);
     if (old == NULL && add->replaces != 0)
-        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
+        return WIRE_REFUSE_FOR(&change->why, TORC_NOT_FOUND, WIRE_TROUBLE_NO_SUCH_NODE);
     if (old != NULL)
         old->state = CLUSTER_NODE_REMOVED;
     if (old != NULL && strcmp(old->address, node.address) == 0)
@@ -253,12 +249,13 @@ static enum torc_status set_state(struct change *change, const Torc__Wire__SetNo
         cluster_map_had_node(&change->map, set->node))
         return TORC_OK;
     if (node == NULL)
-        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
+        return WIRE_REFUSE_FOR(&change->why, TORC_NOT_FOUND, WIRE_TROUBLE_NO_SUCH_NODE);
     change->changed = (uint32_t)node->state != set->state;
     if (change->changed && node->lost)
-        return refuse(change, TORC_CONDITION, wire_trouble_text(WIRE_TROUBLE_NODE_LEFT_OUT));
+        return WIRE_REFUSE_FOR(&change->why, TORC_CONDITION, WIRE_TROUBLE_NODE_LEFT_OUT);
     if (change->changed && !cluster_node_has_address(node))
-        return refuse(change, TORC_CONDITION, "another node has replaced this one at its address");
+        return WIRE_REFUSE(&change->why, TORC_CONDITION,
+                           "another node has replaced this one at its address");
     node->state = (enum cluster_node_state)set->state;
     return TORC_OK;
 }
@@ -267,11 +264,11 @@ static enum torc_status set_address(struct change *change, const Torc__Wire__Set
 {
     struct cluster_map_node *node = node_of(&change->map, set->node);
     if (node == NULL)
-        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
+        return WIRE_REFUSE_FOR(&change->why, TORC_NOT_FOUND, WIRE_TROUBLE_NO_SUCH_NODE);
     if (node->lost)
-        return refuse(change, TORC_CONDITION, wire_trouble_text(WIRE_TROUBLE_NODE_LEFT_OUT));
+        return WIRE_REFUSE_FOR(&change->why, TORC_CONDITION, WIRE_TROUBLE_NODE_LEFT_OUT);
     if (strlen(set->address) >= sizeof(node->address))
-        return refuse(change, TORC_INVALID, "an address has at most 255 bytes");
+        return WIRE_REFUSE(&change->why, TORC_INVALID, "an address has at most 255 bytes");
     change->changed = strcmp(node->address, set->address) != 0;
     memcpy(node->address, set->address, strlen(set->address) + 1);
     return TORC_OK;
@@ -291,11 +288,11 @@ static enum torc_status label_node(struct change *change, const Torc__Wire__Labe
 {
     struct cluster_map_node *node = node_of(&change->map, label->node);
     if (node == NULL)
-        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NO_SUCH_NODE));
+        return WIRE_REFUSE_FOR(&change->why, TORC_NOT_FOUND, WIRE_TROUBLE_NO_SUCH_NODE);
     if (!cluster_label_fits(label->host, CLUSTER_HOST_SIZE))
-        return refuse(change, TORC_INVALID, "a host " LABEL_TEXT "255 of them");
+        return WIRE_REFUSE(&change->why, TORC_INVALID, "a host " LABEL_TEXT "255 of them");
     if (!cluster_label_fits(label->zone, CLUSTER_ZONE_SIZE))
-        return refuse(change, TORC_INVALID, "a zone " LABEL_TEXT "63 of them");
+        return WIRE_REFUSE(&change->why, TORC_INVALID, "a zone " LABEL_TEXT "63 of them");
     if (label->host[0] != '\0')
         set_label(change, node->host, label->host);
     if (label->sets_zone)
@@ -310,7 +307,7 @@ static enum torc_status prefer_zone(struct change *change, const Torc__Wire__Pre
     for (uint32_t i = 0; i < map->node_count; i++)
         is_known |= strcmp(map->nodes[i].zone, prefer->zone) == 0;
     if (!is_known)
-        return refuse(change, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_EMPTY_ZONE));
+        return WIRE_REFUSE_FOR(&change->why, TORC_NOT_FOUND, WIRE_TROUBLE_EMPTY_ZONE);
     set_label(change, map->preferred_zone, prefer->zone);
     return TORC_OK;
 }
@@ -346,14 +343,14 @@ static enum torc_status apply(struct change *change, const Torc__Wire__Place *pl
     case TORC__WIRE__PLACE__CHANGE_PREFER_ZONE:
         return prefer_zone(change, place->prefer_zone);
     default:
-        return refuse(change, TORC_INVALID, "this is no change of the map");
+        return WIRE_REFUSE(&change->why, TORC_INVALID, "this is no change of the map");
     }
 }
 
 enum torc_status cluster_nodes_change(struct cluster_map *map, const Torc__Wire__Place *place,
-                                      const char **ret_text)
+                                      struct wire_sentence *ret_why)
 {
-    struct change change = {.text = ""};
+    struct change change = {.why.text = ""};
     cluster_map_init(&change.map, map->allocator);
     cluster_map_copy(&change.map, map);
     change.map.version++;
@@ -364,10 +361,10 @@ enum torc_status cluster_nodes_change(struct cluster_map *map, const Torc__Wire_
             cluster_nodes_drop_removed(&change.map);
             cluster_map_copy(map, &change.map);
         } else {
-            status = refuse(&change, TORC_INVALID, flaw);
+            status = WIRE_REFUSE(&change.why, TORC_INVALID, flaw);
         }
     }
     cluster_map_fini(&change.map);
-    *ret_text = change.text;
+    *ret_why = change.why;
     return status;
 }

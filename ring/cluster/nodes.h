@@ -5,13 +5,14 @@
 #ifndef TORC_RING_CLUSTER_NODES_H
 #define TORC_RING_CLUSTER_NODES_H
 
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 #include "lib/wire/torc.pb-c.h"
 
 /* Applies AddNode, SetNodeState, SetNodeAddress, ReplaceReplicas, ReportMembers, LabelNode or
  * PreferZone. */
 enum torc_status cluster_nodes_change(struct cluster_map *map, const Torc__Wire__Place *place,
-                                      const char **ret_text) TORC_MUST_CHECK;
+                                      struct wire_sentence *ret_why) TORC_MUST_CHECK;
 
 /* Orders a successor on `node` for replica number `at` of the group, and takes its id from
  * *next_replica. Returns NULL, or why that is not possible (static text); nothing is changed then. */

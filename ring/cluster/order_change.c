@@ -4,12 +4,6 @@
 #include "lib/base/mutant.h"
 #include "ring/cluster/order_codec.h"
 
-static enum torc_status refuse(const char **ret_text, enum torc_status status, const char *text)
-{
-    *ret_text = text;
-    return status;
-}
-
 enum wire_trouble cluster_order_busy_trouble(const struct cluster_order *order)
 {
     TORC_ASSERT(cluster_order_is_under_way(order));
@@ -134,15 +128,15 @@ static struct cluster_order successor_of(const struct cluster_order *last,
 }
 
 static enum torc_status give_one_step(struct cluster_order *order, const struct cluster_map *map,
-                                      const struct cluster_order *wish, const char **ret_text)
+                                      const struct cluster_order *wish,
+                                      struct wire_sentence *ret_why)
 {
     if (order->kind == wish->kind && order->wish.command == wish->wish.command)
         return TORC_OK; /* Only the answer was lost. */
     if (cluster_order_is_exclusive(order))
-        return refuse(ret_text, TORC_CONDITION,
-                      wire_trouble_text(cluster_order_busy_trouble(order)));
+        return WIRE_REFUSE_FOR(ret_why, TORC_CONDITION, cluster_order_busy_trouble(order));
     if (wish->kind == CLUSTER_ORDER_ADD_SHARDS && wish->first_new_shard != map->next_group)
-        return refuse(ret_text, TORC_STALE, wire_trouble_text(WIRE_TROUBLE_SHARDS_CHANGED));
+        return WIRE_REFUSE_FOR(ret_why, TORC_STALE, WIRE_TROUBLE_SHARDS_CHANGED);
     *order = successor_of(order, map, wish);
     order->shards = wish->shards;
     revise(order, cluster_order_own_step(order));
@@ -150,26 +144,24 @@ static enum torc_status give_one_step(struct cluster_order *order, const struct 
 }
 
 enum torc_status cluster_order_give(struct cluster_order *order, const struct cluster_map *map,
-                                    const struct cluster_order *wish, const char **ret_text)
+                                    const struct cluster_order *wish, struct wire_sentence *ret_why)
 {
     if (cluster_order_has_one_step(wish))
-        return give_one_step(order, map, wish, ret_text);
+        return give_one_step(order, map, wish, ret_why);
     if (!fits_kind(wish))
-        return refuse(ret_text, TORC_INVALID,
-                      "a grow only adds nodes, and a shrink only removes nodes");
+        return WIRE_REFUSE(ret_why, TORC_INVALID,
+                           "a grow only adds nodes, and a shrink only removes nodes");
     const bool extends = cluster_order_is_under_way(order) && !cluster_order_has_one_step(order);
     if (!extends && cluster_order_is_exclusive(order) &&
         !cluster_order_has_role(wish, CLUSTER_ROLE_DEAD))
-        return refuse(ret_text, TORC_CONDITION,
-                      wire_trouble_text(cluster_order_busy_trouble(order)));
+        return WIRE_REFUSE_FOR(ret_why, TORC_CONDITION, cluster_order_busy_trouble(order));
     if (extends && covers(order, wish))
         return TORC_OK;
     if (extends && !may_extend(order, wish))
-        return refuse(ret_text, TORC_CONDITION,
-                      wire_trouble_text(cluster_order_busy_trouble(order)));
+        return WIRE_REFUSE_FOR(ret_why, TORC_CONDITION, cluster_order_busy_trouble(order));
     struct cluster_order next = extends ? *order : successor_of(order, map, wish);
     if (!take_nodes(&next, map, wish))
-        return refuse(ret_text, TORC_FULL, "an order names at most 256 nodes");
+        return WIRE_REFUSE(ret_why, TORC_FULL, "an order names at most 256 nodes");
     if (wish->kind == CLUSTER_ORDER_GROW && next.kind != CLUSTER_ORDER_GROW) {
         next.kind = CLUSTER_ORDER_GROW;
         next.by = wish->by;
@@ -182,38 +174,38 @@ enum torc_status cluster_order_give(struct cluster_order *order, const struct cl
 }
 
 static enum torc_status give(struct cluster_map *map, const Torc__Wire__Order *message,
-                             const char **ret_text)
+                             struct wire_sentence *ret_why)
 {
     struct cluster_order wish;
     if (!cluster_order_read_wish(message, &wish))
-        return refuse(
-            ret_text, TORC_INVALID,
+        return WIRE_REFUSE(
+            ret_why, TORC_INVALID,
             "an order has a kind, a measure, and 1 to 256 distinct nodes with a role each, or a "
             "wish for shards");
     if (!cluster_order_fits_level(&wish, map))
-        return refuse(ret_text, TORC_INVALID,
-                      CLUSTER_LEVEL_TEXT("such an order needs feature level ", SAFE, ""));
+        return WIRE_REFUSE(ret_why, TORC_INVALID,
+                           CLUSTER_LEVEL_TEXT("such an order needs feature level ", SAFE, ""));
     for (uint32_t i = 0; i < wish.node_count; i++) {
         if (!cluster_map_had_node(map, wish.nodes[i]))
-            return refuse(ret_text, TORC_NOT_FOUND, wire_trouble_text(WIRE_TROUBLE_NEVER_HAD_NODE));
+            return WIRE_REFUSE_FOR(ret_why, TORC_NOT_FOUND, WIRE_TROUBLE_NEVER_HAD_NODE);
     }
-    return cluster_order_give(&map->order, map, &wish, ret_text);
+    return cluster_order_give(&map->order, map, &wish, ret_why);
 }
 
 /* ---- Ending ---- */
 
-enum torc_status cluster_order_cancel(struct cluster_order *order, const char **ret_text)
+enum torc_status cluster_order_cancel(struct cluster_order *order, struct wire_sentence *ret_why)
 {
     if (order->state == CLUSTER_ORDER_CANCELLING || order->state == CLUSTER_ORDER_CANCELLED)
         return TORC_OK;
     if (order->state != CLUSTER_ORDER_RUNNING)
-        return refuse(ret_text, TORC_CONDITION, "the order has ended already");
+        return WIRE_REFUSE(ret_why, TORC_CONDITION, "the order has ended already");
     if (order->step == CLUSTER_STEP_REMOVE_NODES && order->round > 0)
-        return refuse(ret_text, TORC_CONDITION,
-                      "it is too late for a cancel: the first nodes have left the cluster");
+        return WIRE_REFUSE(ret_why, TORC_CONDITION,
+                           "it is too late for a cancel: the first nodes have left the cluster");
     if (order->kind == CLUSTER_ORDER_REMOVE_SHARD && order->has_changed_map)
-        return refuse(ret_text, TORC_CONDITION,
-                      "it is too late for a cancel: the shard has begun to close");
+        return WIRE_REFUSE(ret_why, TORC_CONDITION,
+                           "it is too late for a cancel: the shard has begun to close");
     order->state = CLUSTER_ORDER_CANCELLING;
     if (!TORC_MUTANT(ORDER_CANCEL_KEEPS_SHARDS))
         order->shards = order->shards_before;
@@ -226,18 +218,18 @@ enum torc_status cluster_order_cancel(struct cluster_order *order, const char **
 }
 
 static enum torc_status act(struct cluster_map *map, const Torc__Wire__ChangeOrder *change,
-                            const char **ret_text)
+                            struct wire_sentence *ret_why)
 {
     struct cluster_order *order = &map->order;
     if (change->action_case == TORC__WIRE__CHANGE_ORDER__ACTION__NOT_SET)
         return TORC_OK;
     if (change->action_case == TORC__WIRE__CHANGE_ORDER__ACTION_GIVE)
-        return give(map, change->give, ret_text);
+        return give(map, change->give, ret_why);
     bool cancels = change->action_case == TORC__WIRE__CHANGE_ORDER__ACTION_CANCEL;
     if (order->number == 0 || order->number != (cancels ? change->cancel : change->stop))
-        return refuse(ret_text, TORC_STALE, wire_trouble_text(WIRE_TROUBLE_OTHER_ORDER));
+        return WIRE_REFUSE_FOR(ret_why, TORC_STALE, WIRE_TROUBLE_OTHER_ORDER);
     if (cancels)
-        return cluster_order_cancel(order, ret_text);
+        return cluster_order_cancel(order, ret_why);
     if (cluster_order_is_under_way(order)) {
         order->state = CLUSTER_ORDER_STOPPED;
         revise(order, order->step);
@@ -246,10 +238,11 @@ static enum torc_status act(struct cluster_map *map, const Torc__Wire__ChangeOrd
 }
 
 enum torc_status cluster_order_change(struct cluster_map *map,
-                                      const Torc__Wire__ChangeOrder *change, const char **ret_text)
+                                      const Torc__Wire__ChangeOrder *change,
+                                      struct wire_sentence *ret_why)
 {
     uint64_t revision = map->order.revision;
-    enum torc_status status = act(map, change, ret_text);
+    enum torc_status status = act(map, change, ret_why);
     map->version += map->order.revision != revision;
     return status;
 }
@@ -257,17 +250,19 @@ enum torc_status cluster_order_change(struct cluster_map *map,
 /* ---- Steps ---- */
 
 enum torc_status cluster_order_check_step(const struct cluster_order *order,
-                                          const Torc__Wire__Place *place, const char **ret_text)
+                                          const Torc__Wire__Place *place,
+                                          struct wire_sentence *ret_why)
 {
     const Torc__Wire__OrderStep *step = place->order_step;
     bool has_action = place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ORDER &&
                       place->change_order->action_case != TORC__WIRE__CHANGE_ORDER__ACTION__NOT_SET;
     if (has_action || step->next_step > CLUSTER_STEP_END || step->shards >= CLUSTER_GROUPS_MAX)
-        return refuse(ret_text, TORC_INVALID, "no order has such a step");
+        return WIRE_REFUSE(ret_why, TORC_INVALID, "no order has such a step");
     bool is_due = step->revision == order->revision && step->step == order->step &&
                   step->round == order->round;
     if (!cluster_order_is_under_way(order) || (!is_due && !TORC_MUTANT(ORDER_STALE_STEP)))
-        return refuse(ret_text, TORC_STALE, "the order has changed since this step was planned");
+        return WIRE_REFUSE(ret_why, TORC_STALE,
+                           "the order has changed since this step was planned");
     return TORC_OK;
 }
 

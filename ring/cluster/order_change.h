@@ -27,19 +27,19 @@ bool cluster_order_fits_level(const struct cluster_order *order, const struct cl
  */
 enum torc_status cluster_order_give(struct cluster_order *order, const struct cluster_map *map,
                                     const struct cluster_order *wish,
-                                    const char **ret_text) TORC_MUST_CHECK;
+                                    struct wire_sentence *ret_why) TORC_MUST_CHECK;
 /* Turns the order around. TORC_CONDITION: it has ended, or its living nodes or its shard have begun to leave the map. */
 enum torc_status cluster_order_cancel(struct cluster_order *order,
-                                      const char **ret_text) TORC_MUST_CHECK;
+                                      struct wire_sentence *ret_why) TORC_MUST_CHECK;
 /* Applies an operator's change to the map's own order. */
 enum torc_status cluster_order_change(struct cluster_map *map,
                                       const Torc__Wire__ChangeOrder *change,
-                                      const char **ret_text) TORC_MUST_CHECK;
+                                      struct wire_sentence *ret_why) TORC_MUST_CHECK;
 
 /* Both take a change that has an OrderStep. Call the second when the map has taken that change. */
 enum torc_status cluster_order_check_step(const struct cluster_order *order,
                                           const Torc__Wire__Place *place,
-                                          const char **ret_text) TORC_MUST_CHECK;
+                                          struct wire_sentence *ret_why) TORC_MUST_CHECK;
 void cluster_order_advance(struct cluster_order *order, const Torc__Wire__Place *place);
 
 /* Says why an order that is under way keeps other commands from changing shards and vnodes. */

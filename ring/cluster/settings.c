@@ -50,20 +50,16 @@ static void begin_change(struct cluster_map *map)
 
 enum torc_status cluster_settings_set_limits(struct cluster_map *map,
                                              const Torc__Wire__Limits *change,
-                                             const char **ret_text)
+                                             struct wire_sentence *ret_why)
 {
     const struct wire_limits limits = cluster_limits_read(change);
     const char *flaw = change->string_size_max > WIRE_STRING_SIZE_MAX
                            ? "string_size_max must be at most 512 MiB"
                            : cluster_limits_flaw(&limits);
-    if (flaw != NULL) {
-        *ret_text = flaw;
-        return TORC_INVALID;
-    }
-    if (change->string_size_max != 0 && map->feature_level < CLUSTER_LEVEL_COSTS) {
-        *ret_text = "string_size_max needs a higher feature level; see `torc-admin upgrade`";
-        return TORC_UNSUPPORTED;
-    }
+    if (flaw != NULL)
+        return WIRE_REFUSE(ret_why, TORC_INVALID, flaw);
+    if (change->string_size_max != 0 && map->feature_level < CLUSTER_LEVEL_COSTS)
+        return WIRE_REFUSE_FOR(ret_why, TORC_UNSUPPORTED, WIRE_TROUBLE_LEVEL_TOO_LOW);
     uint32_t chosen =
         change->string_size_max != 0 ? change->string_size_max : map->settings.string_size_max;
     if (memcmp(&limits, &map->limits, sizeof(limits)) == 0 &&
@@ -74,12 +70,13 @@ enum torc_status cluster_settings_set_limits(struct cluster_map *map,
     bool rises = cluster_limits_cover(&limits, &map->limits) &&
                  wire_string_size_max(&limits, chosen, map->feature_level) >=
                      cluster_map_string_size_max(map);
-    if (cluster_map_is_loading(map) && !(follows && rises)) {
-        *ret_text = cluster_map_is_standby(map) ? "the limits of a standby may only rise"
-                    : follows ? "the limits may only rise while the cluster follows a Redis"
-                              : wire_trouble_text(WIRE_TROUBLE_LOADING);
-        return TORC_CONDITION;
-    }
+    if (cluster_map_is_loading(map) && !follows)
+        return WIRE_REFUSE_FOR(ret_why, TORC_CONDITION, WIRE_TROUBLE_LOADING);
+    if (cluster_map_is_loading(map) && !rises)
+        return WIRE_REFUSE(ret_why, TORC_CONDITION,
+                           cluster_map_is_standby(map)
+                               ? "the limits of a standby may only rise"
+                               : "the limits may only rise while the cluster follows a Redis");
     begin_change(map);
     map->limits = limits;
     map->settings.string_size_max = chosen;
@@ -90,38 +87,28 @@ enum torc_status cluster_settings_set_limits(struct cluster_map *map,
  * So neither a second tool nor a late copy of a message opens or closes the cluster. */
 enum torc_status cluster_settings_set_loading(struct cluster_map *map,
                                               const Torc__Wire__SetLoading *change,
-                                              const char **ret_text)
+                                              struct wire_sentence *ret_why)
 {
-    if (!cluster_source_fits(change->source) || change->source[0] == '\0') {
-        *ret_text = "the source of a load has 1 to 127 printable ASCII characters";
-        return TORC_INVALID;
-    }
+    if (!cluster_source_fits(change->source) || change->source[0] == '\0')
+        return WIRE_REFUSE(ret_why, TORC_INVALID,
+                           "the source of a load has 1 to 127 printable ASCII characters");
     if ((change->mark != 0 || change->renews) &&
-        (map->feature_level < CLUSTER_LEVEL_HISTORY || change->mark >= WIRE_MARK_COUNT)) {
-        *ret_text = "this needs a higher feature level; see `torc-admin upgrade`";
-        return TORC_UNSUPPORTED;
-    }
+        (map->feature_level < CLUSTER_LEVEL_HISTORY || change->mark >= WIRE_MARK_COUNT))
+        return WIRE_REFUSE_FOR(ret_why, TORC_UNSUPPORTED, WIRE_TROUBLE_LEVEL_TOO_LOW);
     bool is_loading = cluster_map_is_loading(map);
     bool takes_over =
         cluster_map_is_superseded(map) && strcmp(change->source, CLUSTER_STANDBY_SOURCE) == 0;
-    if (is_loading && !takes_over && strcmp(map->settings.loading, change->source) != 0) {
-        *ret_text = "the cluster is being loaded from another source; `torc-admin status` names it";
-        return TORC_EXISTS;
-    }
+    if (is_loading && !takes_over && strcmp(map->settings.loading, change->source) != 0)
+        return WIRE_REFUSE_FOR(ret_why, TORC_EXISTS, WIRE_TROUBLE_OTHER_SOURCE);
     /* The `loading end` of version 0.18.0 takes a standby for an unfinished restore. It would open the standby between
      * two points, with parts of transactions and of collections. */
-    if (cluster_map_is_standby(map) && change->mark == WIRE_MARK_RESTORE) {
-        *ret_text = "the cluster is a standby; `torc-admin standby promote` of version 0.19.0 or "
-                    "later opens it";
-        return TORC_CONDITION;
-    }
+    if (cluster_map_is_standby(map) && change->mark == WIRE_MARK_RESTORE)
+        return WIRE_REFUSE_FOR(ret_why, TORC_CONDITION, WIRE_TROUBLE_STANDBY_STAYS_CLOSED);
     if (change->begins ? is_loading && change->mark == map->settings.mark && !change->renews
                        : !is_loading)
         return TORC_OK;
-    if (change->settings_version != map->settings.version) {
-        *ret_text = wire_trouble_text(WIRE_TROUBLE_SETTINGS_CHANGED);
-        return TORC_STALE;
-    }
+    if (change->settings_version != map->settings.version)
+        return WIRE_REFUSE_FOR(ret_why, TORC_STALE, WIRE_TROUBLE_SETTINGS_CHANGED);
     begin_change(map);
     memset(map->settings.loading, 0, sizeof(map->settings.loading));
     map->settings.mark = change->begins ? (enum wire_mark)change->mark : WIRE_MARK_RESTORE;
@@ -133,29 +120,24 @@ enum torc_status cluster_settings_set_loading(struct cluster_map *map,
 /* A cluster has one history, because a recorder trims the journals that another one would need. */
 enum torc_status cluster_settings_set_history(struct cluster_map *map,
                                               const Torc__Wire__SetHistory *change,
-                                              const char **ret_text)
+                                              struct wire_sentence *ret_why)
 {
     struct cluster_map_settings *settings = &map->settings;
     if (change->id == 0 ||
         (!change->ends && (change->journal_size_max < CLUSTER_JOURNAL_LIMIT_MIN ||
-                           !cluster_source_fits(change->archive) || change->archive[0] == '\0'))) {
-        *ret_text =
+                           !cluster_source_fits(change->archive) || change->archive[0] == '\0')))
+        return WIRE_REFUSE(
+            ret_why, TORC_INVALID,
             "a history needs an id, journals of at least 4 KiB, and the name of its archive "
-            "in 1 to 127 printable ASCII characters";
-        return TORC_INVALID;
-    }
-    if (settings->history.id != 0 && settings->history.id != change->id) {
-        *ret_text = "the cluster has another history; `torc-admin status` names its archive";
-        return TORC_EXISTS;
-    }
+            "in 1 to 127 printable ASCII characters");
+    if (settings->history.id != 0 && settings->history.id != change->id)
+        return WIRE_REFUSE_FOR(ret_why, TORC_EXISTS, WIRE_TROUBLE_OTHER_HISTORY);
     if (change->ends ? settings->history.id == 0
                      : settings->history.journal_size_max == change->journal_size_max &&
                            strcmp(settings->archive, change->archive) == 0)
         return TORC_OK;
-    if (change->settings_version != settings->version) {
-        *ret_text = wire_trouble_text(WIRE_TROUBLE_SETTINGS_CHANGED);
-        return TORC_STALE;
-    }
+    if (change->settings_version != settings->version)
+        return WIRE_REFUSE_FOR(ret_why, TORC_STALE, WIRE_TROUBLE_SETTINGS_CHANGED);
     begin_change(map);
     memset(settings->archive, 0, sizeof(settings->archive));
     settings->history = (struct wire_history){0};
@@ -170,21 +152,18 @@ enum torc_status cluster_settings_set_history(struct cluster_map *map,
  * index concerns them. */
 enum torc_status cluster_settings_set_index(struct cluster_map *map,
                                             const Torc__Wire__SetIndex *change,
-                                            const char **ret_text)
+                                            struct wire_sentence *ret_why)
 {
     struct wire_indexes given, *indexes = &map->indexes;
     if (!wire_indexes_read(base_bytes_of(change->index.data, change->index.len), &given) ||
-        given.count != 1) {
-        *ret_text = "an index has a prefix of at most 128 bytes, and one database or all";
-        return TORC_INVALID;
-    }
+        given.count != 1)
+        return WIRE_REFUSE(ret_why, TORC_INVALID,
+                           "an index has a prefix of at most 128 bytes, and one database or all");
     uint32_t at = wire_indexes_find(indexes, &given.list[0]);
     if (change->removes ? at == indexes->count : at < indexes->count)
         return TORC_OK;
-    if (at == WIRE_INDEXES_MAX) {
-        *ret_text = "a cluster has at most 16 indexes; `torc-admin index list` shows them";
-        return TORC_CONDITION;
-    }
+    if (at == WIRE_INDEXES_MAX)
+        return WIRE_REFUSE_FOR(ret_why, TORC_CONDITION, WIRE_TROUBLE_TOO_MANY_INDEXES);
     if (change->removes)
         memmove(&indexes->list[at], &indexes->list[at + 1],
                 (--indexes->count - at) * sizeof(indexes->list[0]));

@@ -48,17 +48,17 @@ enum wire_trouble cluster_loading_trouble(const struct cluster_map *map);
 
 enum torc_status cluster_settings_set_limits(struct cluster_map *map,
                                              const Torc__Wire__Limits *change,
-                                             const char **ret_text) TORC_MUST_CHECK;
+                                             struct wire_sentence *ret_why) TORC_MUST_CHECK;
 enum torc_status cluster_settings_set_loading(struct cluster_map *map,
                                               const Torc__Wire__SetLoading *change,
-                                              const char **ret_text) TORC_MUST_CHECK;
+                                              struct wire_sentence *ret_why) TORC_MUST_CHECK;
 /* Needs CLUSTER_LEVEL_HISTORY. */
 enum torc_status cluster_settings_set_history(struct cluster_map *map,
                                               const Torc__Wire__SetHistory *change,
-                                              const char **ret_text) TORC_MUST_CHECK;
+                                              struct wire_sentence *ret_why) TORC_MUST_CHECK;
 /* Needs CLUSTER_LEVEL_COSTS. */
 enum torc_status cluster_settings_set_index(struct cluster_map *map,
                                             const Torc__Wire__SetIndex *change,
-                                            const char **ret_text) TORC_MUST_CHECK;
+                                            struct wire_sentence *ret_why) TORC_MUST_CHECK;
 
 #endif /* TORC_RING_CLUSTER_SETTINGS_H */

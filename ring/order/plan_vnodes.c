@@ -123,9 +123,7 @@ static void read_rooms(struct work *work)
 
 /* ---- The planners. Each returns NULL, or why it has no plan. ---- */
 
-static const char no_weight[] = "every shard has the weight 0; at least one must keep the data";
-
-static const char *spread_by_number(struct work *work)
+static struct wire_sentence spread_by_number(struct work *work)
 {
     struct cluster_map *map = work->map;
     struct ring_group_weight groups[CLUSTER_GROUPS_MAX];
@@ -143,18 +141,19 @@ static const char *spread_by_number(struct work *work)
     for (uint32_t v = 0; v < work->vnode_count; v++)
         places[v] = (struct ring_vnode_place){map->owners[v], map->targets[v]};
     struct ring_flaw flaw;
-    const char *text = NULL;
+    struct wire_sentence why = {0};
     if (ring_plan_rebalance(map->allocator, groups, request.group_count, places, work->vnode_count,
                             map->targets) != TORC_OK)
-        text = request.group_count == 0 ? no_weight : "the cluster has more shards than vnodes";
+        why = request.group_count == 0 ? wire_sentence_of(WIRE_TROUBLE_NO_WEIGHT)
+                                       : WIRE_PLAIN("the cluster has more shards than vnodes");
     else if (!ring_plan_right(map->allocator, &request, map->targets, &flaw))
-        text = ring_format_flaw(&flaw, work->flaw, sizeof(work->flaw));
+        why.text = ring_format_flaw(&flaw, work->flaw, sizeof(work->flaw));
     base_free(map->allocator, places, work->vnode_count * sizeof(*places));
-    return text;
+    return why;
 }
 
-static const char *balance(struct work *work, enum cluster_measure by,
-                           struct ring_balance_vnode *vnodes)
+static struct wire_sentence balance(struct work *work, enum cluster_measure by,
+                                    struct ring_balance_vnode *vnodes)
 {
     struct cluster_map *map = work->map;
     struct ring_balance_result *result = &work->plan->vnodes.balance;
@@ -174,10 +173,10 @@ static const char *balance(struct work *work, enum cluster_measure by,
                                            .steps_max = STEPS_MAX};
     order_tolerance_of_vnodes(&request, span_ms);
     if (ring_balance(map->allocator, &request, map->targets, result) != TORC_OK)
-        return no_weight;
+        return wire_sentence_of(WIRE_TROUBLE_NO_WEIGHT);
     if (result->stranded > 0)
-        return wire_trouble_text(WIRE_TROUBLE_NO_ROOM_TO_EMPTY);
-    return ring_balance_flaw(map->allocator, &request, map->targets, result);
+        return wire_sentence_of(WIRE_TROUBLE_NO_ROOM_TO_EMPTY);
+    return WIRE_PLAIN(ring_balance_flaw(map->allocator, &request, map->targets, result));
 }
 
 /* Pretends that the vnodes have reached their targets. One that the next plan moves again is still copied only once. */
@@ -232,7 +231,7 @@ static void try_fresh_plan(struct work *work, struct ring_balance_vnode *vnodes)
     if (!any_moves || first.changes == 0)
         return;
     uint32_t *first_targets = memcpy(base_alloc(map->allocator, size), map->targets, size);
-    if (balance(work, work->facts->order->by, vnodes) != NULL ||
+    if (balance(work, work->facts->order->by, vnodes).text != NULL ||
         moving_bytes(work, vnodes) >= first_bytes / 4 * 3) {
         memcpy(map->targets, first_targets, size);
         work->plan->vnodes.balance = first;
@@ -240,7 +239,7 @@ static void try_fresh_plan(struct work *work, struct ring_balance_vnode *vnodes)
     base_free(map->allocator, first_targets, size);
 }
 
-static const char *spread_by_amount(struct work *work)
+static struct wire_sentence spread_by_amount(struct work *work)
 {
     const struct cluster_map *map = work->map;
     enum cluster_measure by = work->facts->order->by;
@@ -253,14 +252,14 @@ static const char *spread_by_amount(struct work *work)
     read_rooms(work);
     /* By load alone, a new shard may get a few busy vnodes and hardly any data. A rebalance promises the fewest moves. */
     if (by == CLUSTER_BY_LOAD && work->has_empty_shard && !work->rebalances &&
-        balance(work, CLUSTER_BY_SIZE, vnodes) == NULL)
+        balance(work, CLUSTER_BY_SIZE, vnodes).text == NULL)
         take_as_moved(work, vnodes);
-    const char *flaw = balance(work, by, vnodes);
-    if (flaw == NULL && work->rebalances)
+    const struct wire_sentence flaw = balance(work, by, vnodes);
+    if (flaw.text == NULL && work->rebalances)
         try_fresh_plan(work, vnodes);
     base_free(map->allocator, vnodes, work->vnode_count * sizeof(*vnodes));
-    if (flaw == NULL && starves_new_shard(work))
-        return wire_trouble_text(WIRE_TROUBLE_NO_ROOM_TO_FILL);
+    if (flaw.text == NULL && starves_new_shard(work))
+        return wire_sentence_of(WIRE_TROUBLE_NO_ROOM_TO_FILL);
     return flaw;
 }
 
@@ -334,7 +333,7 @@ static bool has_reason(const struct work *work)
 enum torc_status order_plan_vnodes(const struct order_facts *facts, struct order_plan *plan)
 {
     struct work *work = base_alloc_zero(facts->map->allocator, sizeof(*work));
-    const char *flaw = NULL;
+    struct wire_sentence flaw = {0};
     work->facts = facts;
     work->plan = plan;
     work->map = &plan->later;
@@ -344,7 +343,7 @@ enum torc_status order_plan_vnodes(const struct order_facts *facts, struct order
     if (has_reason(work)) {
         flaw =
             facts->order->by == CLUSTER_BY_VNODES ? spread_by_number(work) : spread_by_amount(work);
-        if (flaw == NULL)
+        if (flaw.text == NULL)
             sum_up(work);
         plan->vnodes.changes_choice = changes_choice(work);
         plan->vnodes.is_due = plan->vnodes.changes_choice || plan->vnodes.decision.count > 0;
@@ -352,10 +351,12 @@ enum torc_status order_plan_vnodes(const struct order_facts *facts, struct order
     if (!plan->vnodes.is_due)
         plan->vnodes = (struct order_vnodes){.balance = plan->vnodes.balance};
     const enum torc_status status =
-        flaw == NULL
+        flaw.text == NULL
             ? TORC_OK
-            : ORDER_REFUSE(plan, flaw == no_weight ? TORC_INVALID : TORC_CONDITION, "%s", flaw);
-    plan->reason.code = wire_trouble_at(flaw);
+            : ORDER_REFUSE(plan,
+                           flaw.code == WIRE_TROUBLE_NO_WEIGHT ? TORC_INVALID : TORC_CONDITION,
+                           "%s", flaw.text);
+    plan->reason.code = flaw.code;
     base_free(facts->map->allocator, work, sizeof(*work));
     return status;
 }

@@ -211,16 +211,17 @@ static enum torc_status renewal_step(struct refusal *refusal, const Torc__Wire__
     return TORC_OK;
 }
 
-static const char *renewal_text(enum torc_status status)
+static struct wire_sentence renewal_sentence(enum torc_status status)
 {
     switch (status) {
     case TORC_OK:
-        return "";
+        return WIRE_PLAIN("");
     case TORC_IO:
-        return "it cannot delete the file " STORE_RENEWAL_FILE " in its data directory: see that "
-               "this directory can be written to, then run `init` again";
+        return WIRE_PLAIN("it cannot delete the file " STORE_RENEWAL_FILE
+                          " in its data directory: see that "
+                          "this directory can be written to, then run `init` again");
     default:
-        return wire_trouble_text(WIRE_TROUBLE_OTHER_INIT);
+        return wire_sentence_of(WIRE_TROUBLE_OTHER_INIT);
     }
 }
 
@@ -235,8 +236,8 @@ static void answer_init(struct refusal *refusal, uint64_t route, const Torc__Wir
         if (refusal->ended)
             return;
         result.status = (uint32_t)status;
-        result.text = (char *)(uintptr_t)renewal_text(status);
-        result.trouble_code = wire_trouble_at(result.text);
+        result.text = (char *)(uintptr_t)renewal_sentence(status).text;
+        result.trouble_code = renewal_sentence(status).code;
         renewal.state = TORC__WIRE__RENEWAL_STATE__RETIRED;
         renewal.token = refusal->renewal->token;
         renewal.birth = refusal->renewal->birth;

@@ -404,7 +404,7 @@ static void write_import(const struct shard_node *node, struct monitor_page *pag
     monitor_page_add(page, MONITOR_import_on, is_on);
     monitor_page_add(
         page, MONITOR_import_applying,
-        base_bytes_equal(base_bytes_text(follower->phase), base_bytes_text("applying")));
+        base_bytes_equal(base_bytes_text(follower->phase), base_bytes_text(WIRE_PHASE_APPLYING)));
     monitor_page_add(page, MONITOR_import_lag_bytes, follower->lag_bytes);
     monitor_page_add(page, MONITOR_import_catching_up, follower->catches_up != 0);
     write_ms(page, MONITOR_import_timestamp_seconds, follower->point_ms);

@@ -15,6 +15,7 @@ cc_library(
     deps = [
         "//lib/access",
         "//lib/base",
+        "//lib/wire:troubles",
         "//ring/cluster",
         "//shard/group",
         "//shard/machine",

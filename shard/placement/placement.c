@@ -10,7 +10,6 @@
 #include "shard/machine/format/keys.h"
 #include "ring/cluster/change.h"
 #include "ring/cluster/codec.h"
-#include "ring/cluster/recovery.h"
 
 /*
  * The group has up to three rows: its applied slot and barrier, stored as in data groups
@@ -171,20 +170,14 @@ void shard_placement_first_entry(const struct cluster_map *map,
 /* ---- Changes ---- */
 
 static enum torc_status apply_place(struct shard_placement *placement, struct base_bytes bytes,
-                                    uint64_t *ret_id, const char **ret_text)
+                                    uint64_t *ret_id, struct wire_sentence *ret_why)
 {
     Torc__Wire__Place *place = torc__wire__place__unpack(NULL, bytes.size, bytes.data);
     if (place == NULL)
         return TORC_MALFORMED;
     *ret_id = place->id;
-    struct cluster_map *map = &placement->map;
-    enum torc_status status;
-    if (place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
-        status = cluster_change_access(map, &placement->access, place->change_access, ret_text);
-    else if (place->change_case == TORC__WIRE__PLACE__CHANGE_RECOVER_MEMBERS)
-        status = cluster_recovery_begin(map, &placement->access, place->recover_members, ret_text);
-    else
-        status = cluster_change_apply(map, place, ret_text);
+    enum torc_status status =
+        cluster_change_decide(&placement->map, &placement->access, place, ret_why);
     torc__wire__place__free_unpacked(place, NULL);
     return status;
 }
@@ -225,14 +218,15 @@ void shard_placement_put(struct store_batch *batch, const struct cluster_map *ma
 }
 
 static void add_result(struct shard_placement *placement, struct placement_pending pending,
-                       enum torc_status status, const char *text)
+                       enum torc_status status, struct wire_sentence why)
 {
     TORC_ASSERT(placement->result_count < SHARD_PLACEMENT_PENDING_MAX);
     placement->results[placement->result_count++] = (struct shard_placement_result){
         .route = pending.route,
         .id = pending.id,
         .status = status,
-        .text = text,
+        .text = why.text,
+        .trouble = why.code,
         .users_version = pending.changes_users && status == TORC_OK ? placement->access.version : 0,
         .urgent_version = pending.is_urgent && status == TORC_OK ? placement->map.version : 0};
 }
@@ -241,14 +235,14 @@ static void add_result(struct shard_placement *placement, struct placement_pendi
  * another id, another leader has filled the slot. Then nobody here knows what became of the change,
  * and its result is TORC_UNKNOWN. */
 static void finish_pending(struct shard_placement *placement, uint64_t slot, uint64_t id,
-                           enum torc_status status, const char *text)
+                           enum torc_status status, struct wire_sentence why)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < placement->pending_count; i++) {
         if (placement->pending[i].slot == slot && placement->pending[i].id == id)
-            add_result(placement, placement->pending[i], status, text);
+            add_result(placement, placement->pending[i], status, why);
         else if (placement->pending[i].slot == slot)
-            add_result(placement, placement->pending[i], TORC_UNKNOWN, "ask again");
+            add_result(placement, placement->pending[i], TORC_UNKNOWN, WIRE_PLAIN("ask again"));
         else
             placement->pending[kept++] = placement->pending[i];
     }
@@ -261,7 +255,7 @@ static enum torc_status apply_entry(struct shard_placement *placement,
     TORC_ASSERT(apply->slot == placement->state.slot + 1);
     uint64_t version = placement->map.version, access_version = placement->access.version, id = 0;
     enum torc_status status = TORC_UNKNOWN;
-    const char *text = "another leader took over; ask again";
+    struct wire_sentence why = WIRE_PLAIN("another leader took over; ask again");
     if (apply->effective) {
         struct base_bytes rest = apply->entry.size == 0
                                      ? apply->entry
@@ -271,7 +265,7 @@ static enum torc_status apply_entry(struct shard_placement *placement,
         else if (apply->entry.data[0] == PLACEMENT_ENTRY_MAP && version == 0)
             status = cluster_map_decode(rest, &placement->map);
         else if (apply->entry.data[0] == PLACEMENT_ENTRY_PLACE && version > 0)
-            status = apply_place(placement, rest, &id, &text);
+            status = apply_place(placement, rest, &id, &why);
         else
             status = TORC_MALFORMED;
         if (status == TORC_MALFORMED || status == TORC_NEWER)
@@ -286,7 +280,7 @@ static enum torc_status apply_entry(struct shard_placement *placement,
         put_map(&placement->map, batch);
     if (placement->access.version != access_version)
         put_access(&placement->access, batch);
-    finish_pending(placement, apply->slot, id, status, text);
+    finish_pending(placement, apply->slot, id, status, why);
     return TORC_OK;
 }
 
@@ -328,7 +322,7 @@ void shard_placement_lead(struct shard_placement *placement)
     if (placement->pending_count > 0 && !leads_at(&info, placement->pending[0].generation)) {
         for (uint32_t i = 0; i < placement->pending_count; i++)
             add_result(placement, placement->pending[i], TORC_UNKNOWN,
-                       "leadership was lost; ask again");
+                       WIRE_PLAIN("leadership was lost; ask again"));
         placement->pending_count = 0;
     }
     if (!shard_group_is_stalled(placement->group))
@@ -387,7 +381,7 @@ enum torc_status shard_placement_change(struct shard_placement *placement, uint6
         /* This result needs no write. But if earlier ones still wait for theirs, it waits too,
          * because results are taken in their order. */
         placement->shown_count += placement->shown_count == placement->result_count;
-        add_result(placement, pending, TORC_UNSUPPORTED, unknown);
+        add_result(placement, pending, TORC_UNSUPPORTED, WIRE_PLAIN(unknown));
         return TORC_OK;
     }
     if (status == TORC_OK)

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "lib/access/record.h"
+#include "lib/wire/troubles.h"
 #include "shard/group/group.h"
 #include "ring/cluster/map.h"
 #include "shard/group/turn.h"
@@ -59,7 +60,8 @@ void shard_placement_put(struct store_batch *batch, const struct cluster_map *ma
 struct shard_placement_result {
     uint64_t route, id; /* As given to shard_placement_change. */
     enum torc_status status;
-    const char *text; /* For people. Static. */
+    const char *text;          /* For people. Static. */
+    enum wire_trouble trouble; /* Its code, if it has one. */
     /* Not 0: it was a change of users and has succeeded. This version of the access record has it. */
     uint64_t users_version;
     /* Not 0: this version of the map has changed notifications or quotas, which all nodes must obey at once. */

@@ -70,9 +70,9 @@ static int check_meaning(const struct admin_resize *run, const char *title)
 static int describe_cancel(struct admin_resize *run, const char *title)
 {
     FILE *out = admin_out();
-    const char *text;
-    if (cluster_order_cancel(&run->order, &text) != TORC_OK)
-        return admin_fail("%s", text);
+    struct wire_sentence why;
+    if (cluster_order_cancel(&run->order, &why) != TORC_OK)
+        return admin_fail("%s", admin_sentence(why).text);
     if (run->order.kind == CLUSTER_ORDER_REBALANCE) {
         fprintf(out, "%s vnodes are to move, and will stay where they are now.\n",
                 admin_count(admin_map_moves_left(&run->command.view.map)).text);

@@ -43,11 +43,11 @@ static int try_order(struct admin_resize *run, struct cluster_order *ret_wish)
                                        CLUSTER_ROLE_JOINS);
     if (!fits)
         return admin_fail("an order names at most %d nodes", CLUSTER_ORDER_NODES_MAX);
-    const char *text;
+    struct wire_sentence why;
     run->order = run->is_local ? (struct cluster_order){0} : map->order;
-    return cluster_order_give(&run->order, map, ret_wish, &text) == TORC_OK
+    return cluster_order_give(&run->order, map, ret_wish, &why) == TORC_OK
                ? 0
-               : admin_fail("%s", text);
+               : admin_fail("%s", admin_sentence(why).text);
 }
 
 static bool is_given(const struct admin_resize *run)

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "admin/cli/command.h"
 #include "admin/client/cut/survey.h"
 #include "lib/base/assert.h"
 #include "ring/cluster/codec.h"
@@ -165,9 +164,11 @@ static void leader_note(struct admin_instant *instant, const struct cluster_map_
         admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
                         "shard %u has no leader", group->id);
     } else if (differing != 0) {
-        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
-                        "shard %u has other rows on node %u than on its leader, which %s shows",
-                        group->id, differing, ADMIN_COMMAND("verify"));
+        struct admin_error *first = admin_if_first(&instant->result.failure);
+        admin_fail_with(first, ADMIN_CUT_FAILED,
+                        "shard %u has other rows on node %u than on its leader", group->id,
+                        differing);
+        admin_error_advise(first, WIRE_TROUBLE_VERIFY_SHOWS);
     } else if (leader->commits_long && instant->wish.yields) {
         admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_LONG_COMMIT,
                         "node %u is committing a long transaction", leader->node);

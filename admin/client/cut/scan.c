@@ -1,6 +1,5 @@
 #include "admin/client/cut/scan.h"
 
-#include "admin/cli/command.h"
 #include "admin/client/cut/overlay.h"
 #include "lib/base/assert.h"
 
@@ -132,9 +131,11 @@ static enum admin_step part_continue(struct cut_scan *scan, struct admin_error *
             return ADMIN_DONE;
         part_begin(scan, CUT_KEYS);
     } else if (scan->awaits_rows) {
-        return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(mismatch),
-                             "the rows of shard %u on node %u differ from their checksum; run %s",
-                             span->shard, scan->reader.node, ADMIN_COMMAND("verify"));
+        struct admin_error *first = admin_if_first(mismatch);
+        ADMIN_FAIL_INTO(first, "the rows of shard %u on node %u differ from their checksum",
+                        span->shard, scan->reader.node);
+        admin_error_advise(first, WIRE_TROUBLE_RUN_VERIFY);
+        return ADMIN_FAILED;
     } else {
         scan->awaits_rows = true;
         cut_reader_ask_range(&scan->reader, base_builder_bytes(&scan->first), end);

@@ -1,6 +1,5 @@
 #include "admin/client/cut/values.h"
 
-#include "admin/cli/command.h"
 #include "admin/client/cut/unix_time.h"
 #include "ring/token.h"
 
@@ -33,10 +32,11 @@ void cut_values_fini(struct cut_values *values)
 
 static enum admin_step fail_damaged(const struct cut_values *values)
 {
-    return ADMIN_FAIL_AS(
-        ADMIN_FAILED, admin_if_first(values->reader->failure),
-        "node %u has a row that is damaged, or lacks pieces of a large value; run %s",
-        values->reader->node, ADMIN_COMMAND("verify"));
+    struct admin_error *first = admin_if_first(values->reader->failure);
+    ADMIN_FAIL_INTO(first, "node %u has a row that is damaged, or lacks pieces of a large value",
+                    values->reader->node);
+    admin_error_advise(first, WIRE_TROUBLE_RUN_VERIFY);
+    return ADMIN_FAILED;
 }
 
 static struct base_bytes name_of(struct base_bytes state_key)

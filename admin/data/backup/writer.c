@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include "admin/cli/command.h"
 #include "admin/data/backup/handle.h"
 #include "admin/data/backup/parts.h"
 #include "admin/cli/report.h"
@@ -83,7 +84,7 @@ static void on_reply(void *context, const struct torc_reply *reply)
                             status == TORC_LOADING
                                 ? "another command has opened the cluster to clients"
                             : result == NULL && torc_reply_text(reply)[0] != '\0'
-                                ? torc_reply_text(reply)
+                                ? admin_router_error(torc_reply_text(reply)).text
                                 : torc_status_text(result == NULL ? status : result->status));
     }
     writer->patience.since_ms = admin_now_ms();

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <stdio.h>
 
+#include "admin/cli/command.h"
 #include "admin/cli/interrupt.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
@@ -94,7 +95,7 @@ static void on_put(void *context, const struct torc_reply *reply)
         loader->refused = true;
         admin_fail("SET %s was refused: %s",
                    admin_quoted(loader->dataset->pairs[put->place].key, KEY_TEXT_SIZE).text,
-                   torc_reply_text(reply));
+                   admin_router_error(torc_reply_text(reply)).text);
     }
     put->next_free = put_pool.free;
     put_pool.free = put;
@@ -223,7 +224,7 @@ static int entry_compare(struct torc *torc, const struct admin_digest_entry *ent
     int code = 0;
     if (result == NULL)
         code = admin_fail("GET %s: %s", admin_quoted(entry->key, KEY_TEXT_SIZE).text,
-                          torc_reply_text(reply));
+                          admin_router_error(torc_reply_text(reply)).text);
     else
         *ret_has_changed =
             torc_reply_status(reply) != TORC_OK ||

@@ -225,10 +225,10 @@ static void import_show(const struct tool *tool, const char *source, struct admi
         admin_screen_text(screen, "import:   from %s; no report from a follower", source);
         return;
     }
-    const char *state = strcmp(tool->phase, "applying") != 0    ? tool->phase
-                        : !import_catches_up(tool)              ? "not catching up"
-                        : import_lag_ms(tool) < IMPORT_CLOSE_MS ? "caught up"
-                                                                : "catching up";
+    const char *state = strcmp(tool->phase, WIRE_PHASE_APPLYING) != 0 ? tool->phase
+                        : !import_catches_up(tool)                    ? "not catching up"
+                        : import_lag_ms(tool) < IMPORT_CLOSE_MS       ? "caught up"
+                                                                      : "catching up";
     admin_screen_text(screen, "import:   from %s; %s, %s and %s behind", source, state,
                       admin_bytes(tool->report->lag_bytes).text,
                       admin_duration(import_lag_ms(tool)).text);
@@ -528,7 +528,7 @@ static void trust_note(const struct admin_status *status, const struct tool *too
 static void import_judge(const struct tool *tool, struct admin_health *health)
 {
     const struct admin_about about = admin_about_cluster(ADMIN_IMPORT_STOPPED);
-    if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase, "stopped") != 0)
+    if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase, WIRE_PHASE_STOPPED) != 0)
         admin_health_add(health, about,
                          "the follower has not reported %s, and the source keeps its writes only "
                          "for a while: " ADMIN_ADVICE "start %s again, with the same spool",

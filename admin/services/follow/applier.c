@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "admin/cli/command.h"
 #include "admin/services/follow/effect.h"
 #include "admin/services/follow/scope.h"
 #include "admin/services/follow/sweep.h"
@@ -110,18 +109,15 @@ static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
     /* The error advises a setting of routers, which does not reach the router in this process. */
     if (limit == LIBTORC_TRANSACTION_LIMIT)
         shown = admin_text("it works on more than 256 MiB of data");
-    bool can_raise = can_raise_limit(applier, limit);
-    return ADMIN_FAIL_AS(
-        ADMIN_FOLLOW_STOPPED, &site->trouble,
-        "the source's command %s cannot be applied: %s. %s%s%s the source's clients from "
-        "sending such commands, and add --restart, which takes a new snapshot",
-        applier->last.text, shown.text,
-        can_raise ? admin_text("Raise the limit with %s, and run this command again. ",
-                               ADMIN_COMMAND("limits"))
-                        .text
-                  : "",
-        has_keys ? "To continue without the key, add --exclude PATTERN. " : "",
-        can_raise || has_keys ? "Or stop" : "Stop");
+    ADMIN_FAIL_INTO(&site->trouble, "the source's command %s cannot be applied: %s",
+                    applier->last.text, shown.text);
+    if (can_raise_limit(applier, limit))
+        admin_error_advise(&site->trouble,
+                           has_keys ? WIRE_TROUBLE_KEY_AT_LIMIT : WIRE_TROUBLE_WRITE_AT_LIMIT);
+    else
+        ADMIN_APPEND(site->trouble.text, ". %s" WIRE_STOP_SENDERS_TEXT,
+                     has_keys ? WIRE_EXCLUDE_KEY_TEXT : "Stop");
+    return ADMIN_FOLLOW_STOPPED;
 }
 
 /* ---- Commands that run alone ---- */

@@ -27,7 +27,7 @@ enum admin_follow_outcome admin_copier_site_retake(struct copier *copier, struct
             ADMIN_APPEND(site->trouble.text, ". Run this command again");
             return ADMIN_FOLLOW_STOPPED;
         }
-        admin_copier_tell(copier, retry->tries > 1 ? site->trouble.text : NULL);
+        admin_copier_tell(copier, retry->tries > 1 ? &site->trouble : NULL);
         admin_copier_listen(copier);
         admin_wait_next(retry);
         outcome = admin_follow_site_take(site);
@@ -94,18 +94,14 @@ static enum admin_follow_outcome refusal_report(struct copier *copier,
         base_slice_is(name.text, "XGROUP"))
         (void)admin_source_reply_next(&command, &key);
     if (base_slice_is(name.text, "FUNCTION"))
-        ADMIN_FAIL_INTO(
-            &site->trouble,
+        return ADMIN_FAIL_AS(
+            ADMIN_FOLLOW_STOPPED, &site->trouble,
             "a library of the source's functions cannot be copied: %s. Change it there, and "
             "run this command again",
             reason.text);
-    else
-        ADMIN_FAIL_INTO(
-            &site->trouble,
-            "the key \"%s\" in database %u cannot be copied: %s. If a limit is the reason, raise "
-            "it with %s. Or add --exclude PATTERN, and run this command again",
-            admin_source_show(key.text).text, copier->database, reason.text,
-            ADMIN_COMMAND("limits"));
+    ADMIN_FAIL_INTO(&site->trouble, "the key \"%s\" in database %u cannot be copied: %s",
+                    admin_source_show(key.text).text, copier->database, reason.text);
+    admin_error_advise(&site->trouble, WIRE_TROUBLE_COPY_AT_LIMIT);
     return ADMIN_FOLLOW_STOPPED;
 }
 

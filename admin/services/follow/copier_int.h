@@ -80,7 +80,7 @@ void admin_copier_bar_update(struct copier *copier);
 /* Reads the subscriptions, and draws the bar. A wait or a long copy must call it often. */
 void admin_copier_listen(struct copier *copier);
 /* Gives the reporter the state. `trouble` may be NULL. */
-void admin_copier_tell(struct copier *copier, const char *trouble);
+void admin_copier_tell(struct copier *copier, const struct admin_error *trouble);
 
 /* ---- copier_keys.c ---- */
 

@@ -6,7 +6,7 @@
 
 /* ---- Telling ---- */
 
-void admin_copier_tell(struct copier *copier, const char *trouble)
+void admin_copier_tell(struct copier *copier, const struct admin_error *trouble)
 {
     struct admin_follow_progress progress = {.phase = state_count(copier, ADMIN_COPY_IS_PARTIAL) > 0
                                                           ? ADMIN_PHASE_LOADING
@@ -18,7 +18,7 @@ void admin_copier_tell(struct copier *copier, const char *trouble)
         const struct copier_primary *primary = &copier->primaries[i];
         progress.reached_unix_ms = base_earlier(progress.reached_unix_ms, primary->reached_unix_ms);
         if (progress.trouble == NULL && primary->trouble.text[0] != '\0')
-            progress.trouble = primary->trouble.text;
+            progress.trouble = &primary->trouble;
     }
     if (copier->next.count == 0)
         return;

@@ -29,8 +29,7 @@ enum {
 
 /* ---- The follower ---- */
 
-/* Fails if another server than the source may take writes. */
-static int servers_check(struct finish *finish)
+int admin_finish_servers_check(struct finish *finish)
 {
     struct admin_error error;
     if (!admin_finish_servers_are_steady(finish, &error))
@@ -247,7 +246,7 @@ static int compare(struct finish *finish)
     uint64_t quiet_ms = admin_now_ms() - finish->primaries[finish->count - 1].first.at_ms;
     if (finish->paused_ms == 0 && quiet_ms < QUIET_MS)
         admin_wait_delay(QUIET_MS - quiet_ms);
-    code = servers_check(finish);
+    code = admin_finish_servers_check(finish);
     if (code != 0)
         return code;
     if (admin_is_interrupted())
@@ -412,7 +411,7 @@ static int run(struct finish *finish)
     if (code == 0)
         code = admin_finish_source_open(finish);
     if (code == 0)
-        code = servers_check(finish);
+        code = admin_finish_servers_check(finish);
     if (code != 0)
         return code;
     signal(SIGPIPE, SIG_IGN); /* Ctrl-C also ends a `tee` behind this command. */

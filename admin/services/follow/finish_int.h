@@ -51,6 +51,11 @@ struct finish {
     int64_t keys_planned; /* A dry run would have added so many keys by fetching. */
 };
 
+/* ---- finish.c ---- */
+
+/* Fails if another server than the source may take writes. */
+int admin_finish_servers_check(struct finish *finish);
+
 /* ---- looks.c ---- */
 
 /* Finds the primaries, connects to each, and checks that the cluster has followed its stream. */

@@ -315,7 +315,7 @@ static int serve(struct follower *follower)
         scans ? admin_copier_run(follower) : admin_follower_run_stages(follower);
     TORC_ASSERT(outcome == ADMIN_FOLLOW_OPEN || outcome == ADMIN_FOLLOW_STOPPED);
     if (outcome == ADMIN_FOLLOW_STOPPED)
-        admin_follower_tell(follower, ADMIN_PHASE_STOPPED, site->trouble.text);
+        admin_follower_tell(follower, ADMIN_PHASE_STOPPED, &site->trouble);
     admin_reporter_stop(follower->reporter);
     for (size_t i = 0; i < count; i++)
         admin_applier_fini(&follower->primaries[i].applier);

@@ -47,7 +47,7 @@ struct follower {
 
 /* Gives the reporter the phase and the offsets. */
 void admin_follower_tell(struct follower *follower, enum admin_follow_phase phase,
-                         const char *trouble);
+                         const struct admin_error *trouble);
 /* Stores the first position of an import. */
 enum admin_follow_outcome admin_follower_claim(struct follower *follower) TORC_MUST_CHECK;
 /* Prints the news, and the command that finishes the import. */

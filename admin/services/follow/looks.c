@@ -262,7 +262,7 @@ const struct admin_tool_report *admin_finish_follower_report(struct admin_view *
 const char *admin_finish_follower_trouble(struct admin_view *view)
 {
     const struct admin_tool_report *newest = admin_finish_follower_report(view);
-    if (newest != NULL && strcmp(newest->phase, "stopped") == 0)
+    if (newest != NULL && strcmp(newest->phase, WIRE_PHASE_STOPPED) == 0)
         return newest->trouble;
     return newest != NULL && newest->age_ms > SILENT_MS ? "it no longer reports. Start it again"
                                                         : NULL;

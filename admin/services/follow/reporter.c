@@ -20,8 +20,8 @@ enum {
     CALM_LINE_MS = 60000, /* For a cluster that has caught up. */
 };
 
-static const char *const phase_names[] = {"waiting", "receiving", "checking",
-                                          "loading", "applying",  "stopped"};
+static const char *const phase_names[] = {"waiting", "receiving",         "checking",
+                                          "loading", WIRE_PHASE_APPLYING, WIRE_PHASE_STOPPED};
 
 /* The content of a line or a report. Bytes are sums over the primaries, and times are those of the slowest primary. */
 struct sight {
@@ -212,6 +212,7 @@ static void report_send(const struct admin_reporter *reporter, const struct sigh
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
                                              .phase = phase_names[sight->phase],
                                              .trouble = sight->trouble.text,
+                                             .reason = sight->trouble.reason,
                                              .interval_ms = REPORT_MS,
                                              .lag_bytes = sight->lag_bytes,
                                              .lag_ms = sight->lag_ms,
@@ -290,7 +291,7 @@ void admin_reporter_tell(struct admin_reporter *reporter,
 {
     TORC_ASSERT(progress->phase != ADMIN_PHASE_RECEIVING);
     pthread_mutex_lock(&reporter->mutex);
-    ADMIN_FAIL_INTO(&reporter->trouble, "%s", progress->trouble != NULL ? progress->trouble : "");
+    reporter->trouble = progress->trouble != NULL ? *progress->trouble : (struct admin_error){};
     reporter->progress = *progress;
     reporter->progress.trouble = NULL;
     pthread_mutex_unlock(&reporter->mutex);

@@ -26,7 +26,7 @@ struct admin_follow_progress {
     uint64_t write_count; /* Commands that this process has applied. */
     uint64_t
         reached_unix_ms; /* Only without replicas: the cluster has all that the source had then. */
-    const char *trouble; /* Why the cluster takes no writes. NULL: it does. */
+    const struct admin_error *trouble; /* Why the cluster takes no writes. NULL: it does. */
 };
 
 struct admin_reporter; /* Opaque. */

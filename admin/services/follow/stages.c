@@ -28,7 +28,7 @@ enum {
 };
 
 void admin_follower_tell(struct follower *follower, enum admin_follow_phase phase,
-                         const char *trouble)
+                         const struct admin_error *trouble)
 {
     TORC_ASSERT(follower->phase != ADMIN_PHASE_STOPPED);
     TORC_ASSERT(phase != ADMIN_PHASE_STOPPED || trouble != NULL);
@@ -500,7 +500,7 @@ enum admin_follow_outcome admin_follower_run_stages(struct follower *follower)
             continue;
         }
         /* One failure, as after an election or at the end of the mark, is not worth a word. */
-        admin_follower_tell(follower, follower->phase, retry.tries > 1 ? site->trouble.text : NULL);
+        admin_follower_tell(follower, follower->phase, retry.tries > 1 ? &site->trouble : NULL);
         admin_wait_next(&retry);
         outcome = admin_follow_site_take(site);
         admin_reporter_set_map(follower->reporter, &site->view->map);

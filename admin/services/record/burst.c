@@ -166,7 +166,7 @@ static bool image_begin(struct recorder_burst *burst, struct lane *lane)
 /* The lane gives up its node. The bytes of the unfinished image stay in the stream, where no point names them. */
 static void failure_take(struct recorder_burst *burst, struct lane *lane)
 {
-    ADMIN_FAIL_INTO(admin_if_first(&burst->failure), "%s", lane->failure.text);
+    admin_error_copy(admin_if_first(&burst->failure), &lane->failure);
     lane->has_ended = lane->failure.kind == RECORDER_OF_ARCHIVE;
     lane->failure = (struct admin_error){};
     lane->task = NULL;
@@ -235,7 +235,7 @@ uint32_t recorder_burst_list(struct recorder_burst *burst, struct admin_history_
     return count;
 }
 
-const char *recorder_burst_failure(const struct recorder_burst *burst)
+const struct admin_error *recorder_burst_failure(const struct recorder_burst *burst)
 {
-    return burst->failure.text;
+    return &burst->failure;
 }

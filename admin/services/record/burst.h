@@ -26,6 +26,6 @@ void recorder_burst_leave(struct recorder_burst *burst);
 /* Gives a new point the images that have become durable, and returns their number. */
 uint32_t recorder_burst_list(struct recorder_burst *burst, struct admin_history_state *after);
 /* Why some images are missing. "": nothing has failed. */
-const char *recorder_burst_failure(const struct recorder_burst *burst);
+const struct admin_error *recorder_burst_failure(const struct recorder_burst *burst);
 
 #endif /* TORC_ADMIN_SERVICES_RECORD_BURST_H */

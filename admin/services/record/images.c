@@ -35,7 +35,7 @@ void recorder_images_read(struct recorder_images *images)
     struct recorder_context *context = images->context;
     if (images->burst == NULL || images->has_read || !recorder_burst_read(images->burst))
         return;
-    const char *failure = recorder_burst_failure(images->burst);
+    const char *failure = recorder_burst_failure(images->burst)->text;
     uint64_t rest_us = context->config.sizes.rest_ms * 1000;
     bool is_new_failure = strcmp(failure, images->failure.text) != 0 && failure[0] != '\0';
     images->has_read = true;
@@ -46,7 +46,7 @@ void recorder_images_read(struct recorder_images *images)
     if (is_new_failure)
         recorder_note(context, "history_images_failed", true, "some images will be read again: %s",
                       failure);
-    ADMIN_FAIL_INTO(&images->failure, "%s", failure);
+    images->failure = *recorder_burst_failure(images->burst);
 }
 
 static void debt_add(struct recorder_images *images, const struct admin_history_state *before,

@@ -34,7 +34,7 @@ struct shard {
     uint64_t due_ms;
     bool is_silent;            /* The last copy has no answer so far. */
     uint64_t waiting_since_ms; /* BASE_NEVER: it waits for nothing. */
-    const char *obstacle;
+    struct wire_sentence obstacle;
     uint64_t clock, clock_ms; /* The last reading of its clock, and when that came. */
     bool is_asked;
     struct base_builder position;
@@ -199,7 +199,7 @@ static void request_make(struct admin_feeder *feeder, struct shard *shard, uint6
     shard->is_silent = false;
     if (shard->waiting_since_ms == BASE_NEVER) {
         shard->waiting_since_ms = now_ms;
-        shard->obstacle = "has no leader that answers";
+        shard->obstacle = WIRE_PLAIN("has no leader that answers");
     }
 }
 
@@ -255,17 +255,23 @@ static const struct admin_feeder_failure
     miscounted = {ADMIN_FEEDER_COUNT_DIFFERS,
                   .text = "has another number of rows than the point; it gets its images again"};
 
-static const char *outcome_text(uint64_t outcome)
+static struct admin_feeder_failure refused(struct wire_sentence why)
+{
+    return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, .text = why.text,
+                                         .trouble = why.code};
+}
+
+static struct wire_sentence outcome_sentence(uint64_t outcome)
 {
     switch (outcome) {
     case SHARD_LOAD_INVALID:
-        return "finds a row of the archive invalid";
+        return WIRE_PLAIN("finds a row of the archive invalid");
     case SHARD_LOAD_NOT_OWNED:
-        return "has given a vnode away";
+        return WIRE_PLAIN("has given a vnode away");
     case SHARD_LOAD_HAS_HISTORY:
-        return wire_trouble_text(WIRE_TROUBLE_STANDBY_HAS_HISTORY);
+        return wire_sentence_of(WIRE_TROUBLE_STANDBY_HAS_HISTORY);
     default:
-        return "gives an unknown answer; use the torc-admin of the nodes' version";
+        return WIRE_PLAIN("gives an unknown answer; use the torc-admin of the nodes' version");
     }
 }
 
@@ -274,21 +280,20 @@ static struct admin_feeder_failure result_take(struct admin_feeder *feeder, stru
                                                const struct wire_result *result, uint64_t now_ms)
 {
     if (result->kind != WIRE_RESULT_BYTES || result->number > shard->items_size)
-        return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED,
-                                             .text = outcome_text(UINT64_MAX)};
+        return refused(outcome_sentence(UINT64_MAX));
     if (result->version == SHARD_LOAD_REPLACED)
         return replaced;
     if (result->version == SHARD_LOAD_COUNT_DIFFERS)
         return miscounted;
     if (result->version == SHARD_LOAD_EARLY) {
-        shard->obstacle = "has not applied the settings, or still counts its rows after an upgrade";
+        shard->obstacle =
+            WIRE_PLAIN("has not applied the settings, or still counts its rows after an upgrade");
         request_make(feeder, shard, now_ms);
         shard->due_ms = now_ms + RETRY_MS;
         return no_failure;
     }
     if (result->version != SHARD_LOAD_GOES_ON)
-        return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED,
-                                             .text = outcome_text(result->version)};
+        return refused(outcome_sentence(result->version));
     if (shard->is_asked) {
         shard->position.size = 0;
         base_builder_append(&shard->position, result->bytes);
@@ -307,16 +312,15 @@ static struct admin_feeder_failure result_take(struct admin_feeder *feeder, stru
 
 static struct admin_feeder_failure refusal_of(uint32_t status)
 {
-    const char *text = "refuses the request; use the torc-admin of the nodes' version";
     if (status == TORC_FULL)
-        text = wire_trouble_text(WIRE_TROUBLE_STANDBY_DISK_FULL);
-    else if (status == TORC_DENIED)
-        text = "refuses this key; a standby needs one with the role admin";
+        return refused(wire_sentence_of(WIRE_TROUBLE_STANDBY_DISK_FULL));
+    if (status == TORC_DENIED)
+        return refused(WIRE_PLAIN("refuses this key; a standby needs one with the role admin"));
     if (status == TORC_TOO_LARGE)
         return too_large;
     if (status == TORC_LOADING)
         return replaced;
-    return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, .text = text};
+    return refused(WIRE_PLAIN("refuses the request; use the torc-admin of the nodes' version"));
 }
 
 static void redirect(const struct admin_feeder *feeder, struct shard *shard, uint32_t leader,
@@ -349,7 +353,7 @@ static void answer_take(struct admin_feeder *feeder, struct shard *shard,
         if (answer->status == WIRE_TOO_EARLY)
             feeder->lifetime_ms = LIFETIME_MIN_MS;
         if (answer->status == WIRE_BUSY && answer->detail >= WIRE_BUSY_KEY)
-            shard->obstacle = wire_trouble_text(WIRE_TROUBLE_STANDBY_LOCKED);
+            shard->obstacle = wire_sentence_of(WIRE_TROUBLE_STANDBY_LOCKED);
         else if (answer->status == WIRE_BUSY) /* The leader works, and only asks for less. */
             shard->waiting_since_ms = now_ms;
         shard->is_silent = false;
@@ -390,7 +394,8 @@ struct admin_feeder_failure admin_feeder_failure(const struct admin_feeder *feed
          at++) {
         const struct shard *shard = &feeder->shards[at];
         if (shard->waiting_since_ms != BASE_NEVER && now_ms - shard->waiting_since_ms > patience_ms)
-            return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, at, shard->obstacle};
+            return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, at, shard->obstacle.text,
+                                                 shard->obstacle.code};
     }
     return feeder->failure;
 }

@@ -9,6 +9,7 @@
 #define TORC_ADMIN_SERVICES_STANDBY_FEEDER_H
 
 #include "admin/client/requests.h"
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 #include "shard/machine/format/load_items.h"
 
@@ -38,7 +39,8 @@ enum admin_feeder_status {
 struct admin_feeder_failure {
     enum admin_feeder_status status;
     size_t shard_at;
-    const char *text; /* Words that follow "shard N" (static memory). */
+    const char *text;          /* Words that follow "shard N" (static memory), */
+    enum wire_trouble trouble; /* and their code, if they have one. */
 };
 
 struct admin_feeder; /* Opaque. */

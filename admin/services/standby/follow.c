@@ -90,37 +90,51 @@ static void show(struct follower *follower, const char *phase, const char *troub
 }
 
 /* Also tells the nodes, unless the cluster is no standby: its nodes would only raise an alarm. */
-static void tell(struct follower *follower, const char *phase, const char *trouble)
+static void tell(struct follower *follower, const char *phase, const char *trouble,
+                 struct wire_reason reason)
 {
     show(follower, phase, trouble);
     if (!follower->was_standby)
         return;
     follower->site.phase = phase;
     follower->site.trouble = follower->trouble.text;
-    const struct admin_loader *loader = follower->site.loader;
-    follower->site.reason = trouble == admin_loader_failure(loader) ? admin_loader_reason(loader)
-                                                                    : (struct wire_reason){0};
+    follower->site.reason = reason;
 }
 
 static int rest(struct follower *follower, const char *phase, const char *trouble, uint64_t wait_ms)
 {
     TORC_ASSERT(follower->was_standby);
-    tell(follower, phase, trouble);
+    tell(follower, phase, trouble, (struct wire_reason){0});
     admin_site_wait(&follower->site, wait_ms);
+    return GOES_ON;
+}
+
+static int retry_with(struct follower *follower, const char *trouble, struct wire_reason reason)
+{
+    tell(follower, "waiting", trouble, reason);
+    admin_site_wait_next(&follower->site, &follower->retry);
     return GOES_ON;
 }
 
 static int retry(struct follower *follower, const char *trouble)
 {
-    tell(follower, "waiting", trouble);
-    admin_site_wait_next(&follower->site, &follower->retry);
-    return GOES_ON;
+    return retry_with(follower, trouble, (struct wire_reason){0});
+}
+
+static int retry_for(struct follower *follower, enum wire_trouble trouble)
+{
+    return retry_with(follower, admin_trouble(trouble).text, (struct wire_reason){.code = trouble});
+}
+
+static int retry_loading(struct follower *follower)
+{
+    const struct admin_loader *loader = follower->site.loader;
+    return retry_with(follower, admin_loader_failure(loader), admin_loader_reason(loader));
 }
 
 /* ---- Becoming a standby ---- */
 
-#define NO_POINT  "the archive has no point yet; `history record` stores them"
-#define NO_LEADER admin_text("a shard has no leader; %s says more", ADMIN_COMMAND("status")).text
+#define NO_POINT "the archive has no point yet; `history record` stores them"
 
 static int ask(struct follower *follower, const struct admin_history_head *head, uint64_t keys)
 {
@@ -158,17 +172,15 @@ static int check(struct follower *follower)
     if (status == ADMIN_LOADER_UNFIT)
         return admin_refuse("%s", admin_loader_failure(site->loader));
     if (status != ADMIN_LOADER_OK)
-        return retry(follower, admin_loader_failure(site->loader));
+        return retry_loading(follower);
     admin_view_refresh(&site->view);
     if (cluster_map_is_standby(map) != follower->was_standby)
         return GOES_ON;
     uint64_t keys = admin_site_key_count(site);
     if (keys == UINT64_MAX)
-        return retry(follower, NO_LEADER);
+        return retry_for(follower, WIRE_TROUBLE_STANDBY_NO_LEADER);
     if (admin_map_moves_left(site->view.status.map) > 0)
-        return retry(
-            follower,
-            admin_text("vnodes are moving; %s shows them", ADMIN_COMMAND("move list")).text);
+        return retry_for(follower, WIRE_TROUBLE_STANDBY_MOVES);
     if ((keys > 0 || map->settings.history.id != 0) && !site->input.may_replace) {
         if (ask(follower, &head, keys) != GOES_ON)
             return 2;
@@ -198,9 +210,8 @@ static int load(struct follower *follower)
     struct admin_site *site = &follower->site;
     const struct admin_standby *standby = site->standby;
     if (admin_now_ms() - standby->looked_ms >= LOOK_MS)
-        return admin_loader_look(site->loader) == ADMIN_LOADER_FAILED
-                   ? retry(follower, admin_loader_failure(site->loader))
-                   : GOES_ON;
+        return admin_loader_look(site->loader) == ADMIN_LOADER_FAILED ? retry_loading(follower)
+                                                                      : GOES_ON;
     if (standby->is_blank && !follower->has_checked)
         return check(follower);
     const struct wire_limits limits = site->view.map.limits;
@@ -219,8 +230,8 @@ static int load(struct follower *follower)
     if (status == ADMIN_LOADER_FOREIGN)
         return check(follower);
     if (status == ADMIN_LOADER_FAILED)
-        return retry(follower, site->input.reader == NULL ? site->archive_failure.text
-                                                          : admin_loader_failure(site->loader));
+        return site->input.reader == NULL ? retry(follower, site->archive_failure.text)
+                                          : retry_loading(follower);
     if (status == ADMIN_LOADER_REPLACED) {
         admin_view_refresh(&site->view);
         return GOES_ON;
@@ -266,8 +277,7 @@ static int take(struct follower *follower)
     if (status == ADMIN_LOADER_REPLACED ||
         (status == ADMIN_LOADER_FAILED && site->view.map.settings.version < follower->version))
         follower->version--;
-    return status == ADMIN_LOADER_FAILED ? retry(follower, admin_loader_failure(site->loader))
-                                         : GOES_ON;
+    return status == ADMIN_LOADER_FAILED ? retry_loading(follower) : GOES_ON;
 }
 
 /* A standby has a history only during a switch. That command changes the settings as it proceeds. */
@@ -402,7 +412,8 @@ static int preview(struct follower *follower, const struct admin_target_options 
         return admin_dry_run_stops();
     }
     uint64_t keys = admin_site_key_count(site);
-    return keys == UINT64_MAX ? admin_fail("%s", NO_LEADER) : ask(follower, &head, keys);
+    return keys == UINT64_MAX ? admin_fail("%s", admin_trouble(WIRE_TROUBLE_STANDBY_NO_LEADER).text)
+                              : ask(follower, &head, keys);
 }
 
 int admin_standby_follow_main(int argc, char **argv)

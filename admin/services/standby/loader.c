@@ -169,12 +169,11 @@ static bool feeder_is_well(struct admin_loader *loader)
         return false;
     if (failure.status == ADMIN_FEEDER_COUNT_DIFFERS)
         loader->miscounted_group = group;
-    const enum wire_trouble trouble = wire_trouble_at(failure.text);
     admin_fail_with(&loader->failure,
                     failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED
                                                             : ADMIN_LOADER_FAILED,
-                    "shard %u %s", group, trouble == WIRE_TROUBLE_NONE ? failure.text : "");
-    return admin_error_advise(&loader->failure, trouble);
+                    "shard %u %s", group, failure.trouble == WIRE_TROUBLE_NONE ? failure.text : "");
+    return admin_error_advise(&loader->failure, failure.trouble);
 }
 
 /* Drives the feeder until that shard's queue has room, or with SIZE_MAX until all requests are answered. */

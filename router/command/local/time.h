@@ -6,11 +6,11 @@
 #define TORC_ROUTER_COMMAND_LOCAL_TIME_H
 
 #include "lib/base/number.h"
+#include "lib/wire/replies.h"
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
 
-#define ROUTER_TIME_UNKNOWN                                                                        \
-    "no leader tells this router the time; try again, and see torc-admin status"
+#define ROUTER_TIME_UNKNOWN "no leader tells this router the time" WIRE_ENDING_TRY_AGAIN
 
 static inline bool router_time_is_told_by(const struct router_command *command)
 {

@@ -522,6 +522,9 @@ void node_ask_for_map_now(struct node_core *node);
 void node_handle_result(struct node_core *node, const Torc__Wire__Result *result);
 void node_send_result(struct node_core *node, uint64_t route, uint64_t id, enum torc_status status,
                       const char *text, uint32_t leader_node);
+/* The same for a text that may have a code. */
+void node_send_sentence(struct node_core *node, uint64_t route, uint64_t id,
+                        enum torc_status status, struct wire_sentence why, uint32_t leader_node);
 /* Hands a change to this node's replica of the placement group, or refuses it. */
 void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__Place *place);
 /* Returns the node that leads the placement group, as far as this one knows; or 0. */

@@ -20,14 +20,14 @@ void node_handle_result(struct node_core *node, const Torc__Wire__Result *result
     /* After other errors the node asks again later. The status shows changes that are impossible. */
 }
 
-void node_send_result(struct node_core *node, uint64_t route, uint64_t id, enum torc_status status,
-                      const char *text, uint32_t leader_node)
+void node_send_sentence(struct node_core *node, uint64_t route, uint64_t id,
+                        enum torc_status status, struct wire_sentence why, uint32_t leader_node)
 {
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
     result.id = id;
     result.status = (uint32_t)status;
-    result.text = (char *)(uintptr_t)text;
-    result.trouble_code = wire_trouble_at(text);
+    result.text = (char *)(uintptr_t)why.text;
+    result.trouble_code = why.code;
     result.leader_node = leader_node;
     if (route == PLACE_SELF)
         node_handle_result(node, &result);
@@ -35,9 +35,16 @@ void node_send_result(struct node_core *node, uint64_t route, uint64_t id, enum 
         node_send(node, 0, route, WIRE_TYPE_RESULT, &result.base, base_bytes_of(NULL, 0));
 }
 
-/* Returns why the change may not be proposed here, or NULL. Only the noted run changes the map during its
+void node_send_result(struct node_core *node, uint64_t route, uint64_t id, enum torc_status status,
+                      const char *text, uint32_t leader_node)
+{
+    node_send_sentence(node, route, id, status, WIRE_PLAIN(text), leader_node);
+}
+
+/* Returns why the change may not be proposed here, or the text NULL. Only the noted run changes the map during its
  * recovery. It may repeat its changes after the end. */
-static const char *recovery_refusal(const struct node_core *node, const Torc__Wire__Place *place)
+static struct wire_sentence recovery_refusal(const struct node_core *node,
+                                             const Torc__Wire__Place *place)
 {
     uint32_t number;
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_RECOVER_MEMBERS)
@@ -45,10 +52,10 @@ static const char *recovery_refusal(const struct node_core *node, const Torc__Wi
     else if (place->change_case == TORC__WIRE__PLACE__CHANGE_RECOVER_OPEN)
         number = place->recover_open->number;
     else
-        return node_holds(node) ? wire_trouble_text(WIRE_TROUBLE_RECOVERING) : NULL;
-    return number != 0 && number == node->fence.note.number
-               ? NULL
-               : "the leader of shard 0 obeys another run of `torc-admin recover`";
+        return node_holds(node) ? wire_sentence_of(WIRE_TROUBLE_RECOVERING) : WIRE_PLAIN(NULL);
+    return WIRE_PLAIN(number != 0 && number == node->fence.note.number
+                          ? NULL
+                          : "the leader of shard 0 obeys another run of `torc-admin recover`");
 }
 
 /* A password would only seem to protect the data. Users can still be deleted. */
@@ -69,13 +76,14 @@ void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__P
                          "this node has no replica of shard 0", 0);
         return;
     }
-    const char *refusal = recovery_refusal(node, place);
+    struct wire_sentence refusal = recovery_refusal(node, place);
     if (!node_serves(node) && place->change_case != TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
-        refusal = wire_trouble_text(WIRE_TROUBLE_AWAITS_UPGRADE);
-    if (refusal == NULL)
-        refusal = users_refusal(node, place);
-    if (refusal != NULL && shard_placement_leader_node(replica->placement) == node->config.id) {
-        node_send_result(node, route, place->id, TORC_CONDITION, refusal, 0);
+        refusal = wire_sentence_of(WIRE_TROUBLE_AWAITS_UPGRADE);
+    if (refusal.text == NULL)
+        refusal.text = users_refusal(node, place);
+    if (refusal.text != NULL &&
+        shard_placement_leader_node(replica->placement) == node->config.id) {
+        node_send_sentence(node, route, place->id, TORC_CONDITION, refusal, 0);
         return;
     }
     size_t size = torc__wire__place__get_packed_size(place);

@@ -175,8 +175,9 @@ static void send_placement_results(struct node_core *node, struct shard_placemen
             node->map.feature_level >= CLUSTER_LEVEL_SAFE)
             node_leases_hold_result(node, &result);
         else
-            node_send_result(node, result.route, result.id, result.status, result.text,
-                             shard_placement_leader_node(placement));
+            node_send_sentence(node, result.route, result.id, result.status,
+                               (struct wire_sentence){result.text, result.trouble},
+                               shard_placement_leader_node(placement));
     }
 }
 

@@ -158,6 +158,9 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
         replicas[1].n_moves = 1;
         replicas[1].moves = moves;
     }
+    Torc__Wire__ToolReport *tools[] = {(Torc__Wire__ToolReport *)(uintptr_t)mock->options.tool};
+    reply.n_tools = tools[0] != NULL;
+    reply.tools = tools;
     outage.ms = mock->options.outage_ms;
     outage.vnodes = mock->arrived;
     replicas[1].n_outages = outage.ms > 0 && outage.vnodes > 0;

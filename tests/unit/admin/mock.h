@@ -36,6 +36,7 @@ struct mock_options {
     uint32_t uncompared;       /* Old copies that shard 1 deleted without a comparison. */
     struct mock_rows old_rows; /* Rows of vnode 0 in shard 1. */
     struct mock_rows new_rows; /* Its rows in the other shards. */
+    const Torc__Wire__ToolReport *tool; /* The report of a service that the node has, or NULL. */
     bool no_placement_leader;
     uint32_t leaderless_statuses; /* So many first answers show no leader of any group. */
     bool short_scans;             /* A SCAN covers one vnode, as after many deletes. */

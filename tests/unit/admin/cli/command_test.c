@@ -3,6 +3,9 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "lib/base/status.h"
+#include "lib/wire/replies.h"
+
 #define EXPECT(words, built) cr_assert_str_eq(ADMIN_COMMAND(words), "`" built "`")
 
 /* Commands reach the cluster that this command line names. */
@@ -56,6 +59,20 @@ Test(command, advice_of_nodes_gets_the_options)
     cr_assert_str_eq(
         admin_worded("locked", reason).text,
         "locked; `torc-admin txn show 00000000000000ab --key-file k` says what it waits for");
+}
+
+Test(command, advice_of_routers_gets_the_options)
+{
+    admin_cluster_option_add("--key-file", "k");
+    cr_assert_str_eq(admin_router_error("TIMEOUT no answer" WIRE_ENDING_TRY_AGAIN).text,
+                     "TIMEOUT no answer; try again, and see `torc-admin status --key-file k`");
+    cr_assert_str_eq(admin_router_error("too large" WIRE_ENDING_RAISE_LIMIT).text,
+                     "too large; `torc-admin limits --key-file k` raises the limit");
+    cr_assert_str_eq(admin_router_error("locked" WIRE_ENDING_SEE_LOCKS).text,
+                     "locked; `torc-admin txn list --key-file k` shows it");
+    cr_assert_eq(admin_router_reason(torc_status_text(TORC_LOADING)).code, WIRE_TROUBLE_SEE_STATUS);
+    cr_assert_str_eq(admin_router_error("ERR x").text, "ERR x");
+    cr_assert_eq(admin_router_reason("ERR x").detail_size, 5);
 }
 
 /* Without options, the tool says what the node says. */

@@ -2,14 +2,13 @@
 
 #include <criterion/criterion.h>
 
-/* Only the table's own text leads back to a code. A copy of its words does not. */
-Test(wire_troubles, a_static_text_names_its_row)
+Test(wire_troubles, a_sentence_carries_its_code)
 {
     for (enum wire_trouble code = 0; code < WIRE_TROUBLE_COUNT; code++) {
         char said[256] = "";
         cr_assert_eq(wire_trouble_append(said, sizeof(said), code, 0).code, code);
-        cr_assert_eq(wire_trouble_at(wire_trouble_text(code)), code);
-        cr_assert_eq(wire_trouble_at(said), WIRE_TROUBLE_NONE);
+        cr_assert_eq(wire_sentence_of(code).code, code);
+        cr_assert_str_eq(wire_sentence_of(code).text, wire_trouble_text(code));
     }
 }
 

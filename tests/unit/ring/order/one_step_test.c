@@ -88,7 +88,7 @@ static enum torc_status preview(struct cluster_order wish)
 {
     struct cluster_order order = {0};
     struct order_facts facts = rig_facts();
-    cr_assert_eq(cluster_order_give(&order, &rig.map, &wish, &text), TORC_OK);
+    cr_assert_eq(cluster_order_give(&order, &rig.map, &wish, &(struct wire_sentence){0}), TORC_OK);
     facts.order = &order;
     return order_plan_preview(&facts, &plan);
 }

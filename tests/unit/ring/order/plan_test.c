@@ -32,13 +32,13 @@ TestSuite(order_plan, .fini = end);
 /* The last nodes count as newcomers while they have no replicas. */
 static enum torc_status preview(void)
 {
-    const char *text;
+    struct wire_sentence why;
     struct cluster_map map = rig.map;
     struct cluster_order order = map.order, wanted = rig_order_of(wish);
     struct order_facts facts = rig_facts();
     for (; rig_replicas_on(map.nodes[map.node_count - 1].id) == 0; map.node_count--)
         facts.newcomer_count++;
-    cr_assert_eq(cluster_order_give(&order, &map, &wanted, &text), TORC_OK);
+    cr_assert_eq(cluster_order_give(&order, &map, &wanted, &why), TORC_OK);
     facts.map = &map;
     facts.order = &order;
     facts.newcomers = map.nodes + map.node_count;

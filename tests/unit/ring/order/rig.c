@@ -89,15 +89,15 @@ struct cluster_order rig_order_of(struct rig_wish wish)
 
 enum torc_status rig_give(struct rig_wish wish)
 {
-    const char *text;
+    struct wire_sentence why;
     const struct cluster_order order = rig_order_of(wish);
-    return cluster_order_give(&rig.map.order, &rig.map, &order, &text);
+    return cluster_order_give(&rig.map.order, &rig.map, &order, &why);
 }
 
 enum torc_status rig_cancel(void)
 {
-    const char *text;
-    return cluster_order_cancel(&rig.map.order, &text);
+    struct wire_sentence why;
+    return cluster_order_cancel(&rig.map.order, &why);
 }
 
 struct order_facts rig_facts(void)

@@ -182,6 +182,26 @@ Test(placement, a_mark_must_fit_the_map)
     bench_end(bench);
 }
 
+Test(placement, a_refusal_has_the_code_of_its_text)
+{
+    struct bench *bench = bench_begin();
+    Torc__Wire__PreferZone prefer = TORC__WIRE__PREFER_ZONE__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    uint8_t packed[64];
+    prefer.zone = "nowhere";
+    place.id = 3;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_PREFER_ZONE;
+    place.prefer_zone = &prefer;
+    const size_t size = torc__wire__place__pack(&place, packed);
+    cr_assert_eq(shard_placement_change(bench->placement, 9, 3, base_bytes_of(packed, size),
+                                        bench->rig.now_ms),
+                 TORC_OK);
+    const struct shard_placement_result result = result_of(bench);
+    cr_assert_neq(result.trouble, WIRE_TROUBLE_NONE);
+    cr_assert_str_eq(result.text, wire_trouble_text(result.trouble));
+    bench_end(bench);
+}
+
 /* A change of an unknown kind is not proposed, because no replica of this version could apply it.
  * Its result says so. A change that does not decode or is too large is refused at once. */
 Test(placement, unknown_changes_are_not_proposed)

@@ -47,6 +47,7 @@ torc_unit_test(
     name = "site_test",
     srcs = [
         "command_test.c",
+        "finish_test.c",
         "site_test.c",
     ],
     deps = [

@@ -1,6 +1,7 @@
 /* This file plays the cluster, in the place of site.c. */
 #include "admin/services/follow/applier.h"
 
+#include "admin/cli/command.h"
 #include "tests/unit/admin/services/follow/spooled.h"
 
 #define INCR   "*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n"
@@ -53,6 +54,8 @@ bool admin_follow_site_count_keys(struct admin_follow_site *site, uint64_t *ret_
     return true;
 }
 
+static struct wire_reason reason; /* That of the last stop. */
+
 /* Returns why the applier has stopped, or "". */
 static const char *apply(const char *stream)
 {
@@ -75,6 +78,7 @@ static const char *apply(const char *stream)
     }
     admin_applier_fini(&applier);
     spool_remove();
+    reason = site.trouble.reason;
     return outcome == ADMIN_FOLLOW_STOPPED ? site.trouble.text : "";
 }
 
@@ -105,7 +109,11 @@ Test(applier, leaves_excluded_keys_out_and_stops_at_a_mix)
 Test(applier, advises_raising_a_limit)
 {
     limit = LIBTORC_KEY_LIMIT;
-    cr_assert_not_null(strstr(apply(WRONG), "Raise the limit"));
+    const char *trouble = apply(WRONG);
+    cr_assert_not_null(strstr(trouble, "Raise the limit"));
+    admin_cluster_option_add("--key-file", "k"); /* As `status` has it. */
+    cr_assert_not_null(strstr(admin_worded(trouble, reason).text,
+                              ". Raise the limit with `torc-admin limits --key-file k`, and run"));
 }
 
 Test(applier, does_not_pass_on_advice_for_routers)

@@ -166,6 +166,20 @@ Test(recorder_gaps, wrong_rows_are_found_by_the_checksums)
     cr_assert(changes_left == 0 && strstr(rig.notes, "differ from their checksum") != NULL);
 }
 
+/* `status` may run with other options than the recorder, so it needs the code. */
+Test(recorder_gaps, rows_that_stay_wrong_are_reported_with_a_code)
+{
+    begin();
+    rig_put("victim", 100);
+    rig.changes_rows = victim_change;
+    changes_left = 1000;
+    rig_run(5000);
+    const Torc__Wire__ToolReport *report = trio_status(rig.trio, 1)->tools[0];
+    cr_assert_eq(report->trouble_code, WIRE_TROUBLE_RUN_VERIFY, "%s: %s", report->trouble,
+                 rig.notes);
+    cr_assert_str_eq(report->trouble + report->trouble_detail_size, "; run `torc-admin verify`");
+}
+
 /* Changes the flag of the first record with that name. */
 static void record_damage(uint8_t *payload, size_t size)
 {

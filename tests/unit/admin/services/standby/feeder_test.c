@@ -87,6 +87,7 @@ Test(standby_feeder, a_full_disk_ends_the_load_with_its_reason)
     answer(WIRE_REFUSED, TORC_FULL);
     struct admin_feeder_failure failure = admin_feeder_failure(feeder, PATIENCE_MS, now_ms);
     cr_assert(failure.status == ADMIN_FEEDER_REFUSED && strstr(failure.text, "disk") != NULL);
+    cr_assert_eq(failure.trouble, WIRE_TROUBLE_STANDBY_DISK_FULL);
     cr_assert_eq(admin_feeder_tick(feeder, true /* flushes */, now_ms + PATIENCE_MS), BASE_NEVER);
 }
 

@@ -174,7 +174,6 @@ struct wire_reason admin_router_reason(const char *error)
     static const struct wire_sentence endings[] = {
         {WIRE_ENDING_TRY_AGAIN, WIRE_TROUBLE_TRY_AGAIN},
         {WIRE_ENDING_SEE_STATUS, WIRE_TROUBLE_SEE_STATUS},
-        {WIRE_ENDING_SEE_LOCKS, WIRE_TROUBLE_SEE_LOCKS},
         {WIRE_ENDING_RAISE_LIMIT, WIRE_TROUBLE_RAISE_LIMIT}};
     const size_t size = strlen(error);
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {

@@ -11,7 +11,6 @@
 /* The advice with which an error may end. torc-admin replaces it, so that the command has the options of its run. */
 #define WIRE_ENDING_TRY_AGAIN   "; try again, and see torc-admin status"
 #define WIRE_ENDING_SEE_STATUS  "; see torc-admin status"
-#define WIRE_ENDING_SEE_LOCKS   "; `torc-admin txn list` shows it"
 #define WIRE_ENDING_RAISE_LIMIT "; `torc-admin limits` raises the limit"
 
 #define REFUSAL REPLY

@@ -47,8 +47,7 @@ void router_request_locked(struct router_courier *courier, struct router_request
         return;
     }
     if (is_stuck && !stick(courier, request)) {
-        request->reason = "a transaction keeps a key locked, and too many commands wait for it; "
-                          "`torc-admin txn list` shows it";
+        request->reason = "a transaction keeps a key locked, and too many commands wait for it";
         /* A write that failed in the state SENT would count as unknown. */
         router_request_enter(courier, request, ROUTER_REQUEST_UNROUTED, request->group);
         router_request_fail(courier, request);

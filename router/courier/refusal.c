@@ -83,7 +83,7 @@ static const struct refusal refusals[] = {
     {WIRE_BUSY,       WIRE_BUSY_KEY,       ALWAYS,                  AWAIT_KEY,     AS_BEFORE, WIRE_CAUSE_LOCK,
      "a key is locked by transactions, or is moving to another group"},
     {WIRE_BUSY,       WIRE_BUSY_STUCK,     ALWAYS,                  AWAIT_KEY,     AS_BEFORE, WIRE_CAUSE_LOCK,
-     "a transaction keeps a key locked; `torc-admin txn list` shows it"},
+     "a transaction keeps a key locked"},
     {WIRE_BUSY,       WIRE_BUSY_PART,      NO_DOUBT,                GIVE_BACK,     AS_BEFORE, WIRE_CAUSE_LOCK, NULL},
     {WIRE_BUSY,       WIRE_BUSY_PART,      ALWAYS,                  AWAIT_PARTS,   AS_BEFORE, WIRE_CAUSE_LOCK, NULL},
     {WIRE_BUSY,       WIRE_BUSY_PACED,     ALWAYS,                  SLOW_LANE,     AS_BEFORE, WIRE_CAUSE_PACED,

@@ -524,6 +524,7 @@ torc_purity_test(
         "machine/format/names_test",
         "machine/state/empty_ranges_test",
         "machine/state/journal_test",
+        "machine/state/owed_test",
         "machine/state/settings_test",
         "machine/apply_test",
         "machine/vnodes/move_random_test",

@@ -68,8 +68,8 @@ Test(command, advice_of_routers_gets_the_options)
                      "TIMEOUT no answer; try again, and see `torc-admin status --key-file k`");
     cr_assert_str_eq(admin_router_error("too large" WIRE_ENDING_RAISE_LIMIT).text,
                      "too large; `torc-admin limits --key-file k` raises the limit");
-    cr_assert_str_eq(admin_router_error("locked" WIRE_ENDING_SEE_LOCKS).text,
-                     "locked; `torc-admin txn list --key-file k` shows it");
+    cr_assert_str_eq(admin_router_error("locked" WIRE_ENDING_SEE_STATUS).text,
+                     "locked; see `torc-admin status --key-file k`");
     cr_assert_eq(admin_router_reason(torc_status_text(TORC_LOADING)).code, WIRE_TROUBLE_SEE_STATUS);
     cr_assert_str_eq(admin_router_error("ERR x").text, "ERR x");
     cr_assert_eq(admin_router_reason("ERR x").detail_size, 5);

@@ -360,9 +360,14 @@ struct admin_node_report *admin_report_decode(const struct base_allocator *alloc
 
 /* ---- Judging ---- */
 
+bool admin_report_is_in_trouble(const struct admin_node_report *report)
+{
+    return report != NULL && report->trouble[0] != '\0';
+}
+
 bool admin_report_is_up(const struct admin_node_report *report)
 {
-    return report != NULL && report->initialised && report->trouble[0] == '\0';
+    return report != NULL && report->initialised && !admin_report_is_in_trouble(report);
 }
 
 bool admin_report_leads(const struct admin_replica_report *replica)

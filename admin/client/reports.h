@@ -261,6 +261,8 @@ void admin_report_free(const struct admin_node_report *report); /* NULL is a no-
 
 /* ---- Who is up, and who leads. A NULL report stands for a node that does not answer. ---- */
 
+/* Whether the node answers, but takes part in nothing. Its `trouble` says why. */
+bool admin_report_is_in_trouble(const struct admin_node_report *report);
 /* Whether the node answers, has a map, and takes part in the cluster. */
 bool admin_report_is_up(const struct admin_node_report *report);
 /* Whether the replica says that it leads and serves. A replaced leader may not have noticed yet, so of several such

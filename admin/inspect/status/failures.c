@@ -118,29 +118,29 @@ static void shard_judge(const struct shard *shard, struct admin_health *health)
     struct admin_about about = {.code = ADMIN_GROUP_UNREACHABLE, .group = shard->id};
     const struct sum *sum = &shard->sums[MONITOR_FAILURE_UNREACHABLE];
     if (sum->routers > 0)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_outage(about),
-            "shard %u has not answered %s for %s, though node %u leads it: " ADMIN_ADVICE
-            "check the network between them, and send clients to other routers",
-            shard->id, routers_text(sum).text, admin_duration(sum->seconds * UINT64_C(1000)).text,
-            shard->leader_node);
+            admin_text("shard %u has not answered %s for %s, though node %u leads it", shard->id,
+                       routers_text(sum).text, admin_duration(sum->seconds * UINT64_C(1000)).text,
+                       shard->leader_node),
+            ": ", "check the network between them, and send clients to other routers");
     about.code = ADMIN_COMMANDS_FAILING;
     sum = &shard->sums[MONITOR_FAILURE_TIMEOUTS];
     if (sum->routers > 0)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_outage(about),
-            "commands on shard %u, which node %u leads, keep timing out in %s (%s): " ADMIN_ADVICE
-            "%s",
-            shard->id, shard->leader_node, routers_text(sum).text, commands_text(sum).text,
-            timeouts_advice(shard, health).text);
+            admin_text("commands on shard %u, which node %u leads, keep timing out in %s (%s)",
+                       shard->id, shard->leader_node, routers_text(sum).text,
+                       commands_text(sum).text),
+            ": ", "%s", timeouts_advice(shard, health).text);
     about.code = ADMIN_GROUP_OVERLOADED;
     sum = &shard->sums[MONITOR_FAILURE_OVERLOAD];
     if (sum->routers > 0)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, about,
-            "shard %u is so overloaded that commands keep failing in %s (%s): " ADMIN_ADVICE
-            "send less, or add machines. %s shows the busiest keys",
-            shard->id, routers_text(sum).text, commands_text(sum).text, ADMIN_COMMAND("hot"));
+            admin_text("shard %u is so overloaded that commands keep failing in %s (%s)", shard->id,
+                       routers_text(sum).text, commands_text(sum).text),
+            ": ", "send less, or add machines. %s shows the busiest keys", ADMIN_COMMAND("hot"));
 }
 
 /* A node that is down, or has only just started, explains why the router does not reach it. */
@@ -158,10 +158,11 @@ static void links_judge(const struct admin_routers *routers, const struct admin_
         }
     }
     if (sum.first != NULL)
-        admin_health_add(health, admin_about_node(ADMIN_ROUTER_LINK_DOWN, node->report->node),
-                         "node %u answers %s only through other nodes: " ADMIN_ADVICE
-                         "check the network and the firewall between the router and %s",
-                         node->report->node, routers_text(&sum).text, node->address);
+        ADMIN_HEALTH_ADVISE(health, admin_about_node(ADMIN_ROUTER_LINK_DOWN, node->report->node),
+                            admin_text("node %u answers %s only through other nodes",
+                                       node->report->node, routers_text(&sum).text),
+                            ": ", "check the network and the firewall between the router and %s",
+                            node->address);
 }
 
 void admin_failures_judge(const struct admin_status *status, const struct admin_routers *routers,
@@ -178,10 +179,10 @@ void admin_failures_judge(const struct admin_status *status, const struct admin_
         const struct admin_router *router = &routers->list[i];
         if (router->state == WIRE_ROUTER_SERVING && sums_add(&shards, status, router) &&
             router->report->serves_nothing)
-            admin_health_add(health, cut_off,
-                             "the router at %s reaches no shard, and is not ready: " ADMIN_ADVICE
-                             "check its network, and send its clients to other routers",
-                             router->address);
+            ADMIN_HEALTH_ADVISE(
+                health, cut_off,
+                admin_text("the router at %s reaches no shard, and is not ready", router->address),
+                ": ", "check its network, and send its clients to other routers");
     }
     for (size_t i = 0; i < shards.count; i++)
         shard_judge(&shards.list[i], health);

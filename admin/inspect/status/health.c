@@ -98,15 +98,17 @@ static void replica_trouble_judge(const struct admin_node_report *report,
 {
     const struct trouble trouble = replica_trouble(report, replica);
     struct admin_about about = of_replica(trouble.code, report->node, replica->group);
-    struct admin_text advice = admin_text("%s", trouble.has_advice ? ADMIN_ADVICE : "");
+    struct admin_text advice = {""};
     if (replica->lost && !trouble.has_advice)
-        advice = admin_text("; " ADMIN_ADVICE
-                            "%s gives it a replacement now, or its node does within 15 seconds "
+        advice = admin_text("%s gives it a replacement now, or its node does within 15 seconds "
                             "unless replace_after is 0 (see docs/run/repair.md)",
                             ADMIN_COMMAND("replica replace %u %u", replica->group, report->node));
     about.is_outage = is_outage;
-    admin_health_add(health, about, "node %u, shard %u: %s%s", report->node, replica->group,
-                     replica->trouble, advice.text);
+    about.has_advice = trouble.has_advice;
+    ADMIN_HEALTH_ADVISE(
+        health, about,
+        admin_text("node %u, shard %u: %s", report->node, replica->group, replica->trouble), "; ",
+        "%s", advice.text);
 }
 
 /* ---- Shards and nodes ---- */
@@ -125,11 +127,12 @@ static void contradiction_judge(const struct admin_status *status, uint32_t node
                (leader->contradicted_by == node || leader->contradicted_by == other)) {
         return;
     }
-    admin_health_add(health, of_replica(ADMIN_LOG_CONTRADICTED, node, replica->group),
-                     "node %u has decided other entries of shard %u than node %u, so acknowledged "
-                     "writes may be missing: " ADMIN_ADVICE
-                     "copy its data directory before you replace anything (docs/run/repair.md)",
-                     node, replica->group, other);
+    ADMIN_HEALTH_ADVISE(health, of_replica(ADMIN_LOG_CONTRADICTED, node, replica->group),
+                        admin_text("node %u has decided other entries of shard %u than node %u, so "
+                                   "acknowledged writes may be missing",
+                                   node, replica->group, other),
+                        ": ",
+                        "copy its data directory before you replace anything (docs/run/repair.md)");
 }
 
 /* Reports vnodes of which a move has lost or changed keys, as the leader says. */
@@ -139,12 +142,14 @@ static void copies_judge(const struct admin_replica_report *leader, struct admin
         const struct admin_move_report *move = &leader->moves[i];
         if (!move->differs)
             continue;
-        admin_health_add(health, of_group(ADMIN_COPY_DIFFERS, leader->group),
-                         "vnode %u has moved from shard %u to %u, and what arrived there is not "
-                         "what left. The old copy is kept, and moves are paused. " ADMIN_ADVICE
-                         "Do not resume them before you have read \"A moved vnode that differs\" "
-                         "in docs/run/repair.md",
-                         move->vnode, move->from, move->to);
+        ADMIN_HEALTH_ADVISE(
+            health, of_group(ADMIN_COPY_DIFFERS, leader->group),
+            admin_text("vnode %u has moved from shard %u to %u, and what arrived there is not what "
+                       "left. The old copy is kept, and moves are paused",
+                       move->vnode, move->from, move->to),
+            ". ",
+            "Do not resume them before you have read \"A moved vnode that differs\" in "
+            "docs/run/repair.md");
     }
 }
 
@@ -185,12 +190,14 @@ static bool hidden_leader_judge(const struct admin_status *status,
         uint32_t follower = follower_of(status, group->id, member->id);
         if (follower == 0 || admin_status_with_data(status, member->node) != NULL)
             continue;
-        admin_health_add(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, group->id)),
-                         "shard %u has no leader that answers this machine, but node %u still "
-                         "follows node %u: " ADMIN_ADVICE
-                         "if that lasts, a link is broken, and clients may be served. Run %s on "
-                         "the machine of node %u",
-                         group->id, follower, member->node, ADMIN_COMMAND("status"), follower);
+        ADMIN_HEALTH_ADVISE(health, admin_about_outage(of_group(ADMIN_GROUP_LEADERLESS, group->id)),
+                            admin_text("shard %u has no leader that answers this machine, but node "
+                                       "%u still follows node %u",
+                                       group->id, follower, member->node),
+                            ": ",
+                            "if that lasts, a link is broken, and clients may be served. Run %s on "
+                            "the machine of node %u",
+                            ADMIN_COMMAND("status"), follower);
         return true;
     }
     return false;
@@ -208,17 +215,18 @@ static void group_judge(const struct admin_status *status, const struct admin_sh
             replica_trouble_judge(shard->leader_report, leader, true /* is_outage */, health);
         copies_judge(leader, health);
         if (leader->clock_ahead_ms > 0)
-            admin_health_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
+            ADMIN_HEALTH_ADD(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
                              "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
                              "expire late (docs/run/repair.md)",
                              id, admin_duration(leader->clock_ahead_ms).text);
         if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
-            admin_health_add(health, of_group(ADMIN_TRANSACTION_OLD, id),
-                             "a transaction that shard %u coordinates has held locks in shard %u "
-                             "for %s: " ADMIN_ADVICE
-                             "%s says what it waits for (docs/run/troubleshooting.md)",
-                             leader->lock_coordinator, id, admin_duration(leader->lock_age_ms).text,
-                             ADMIN_COMMAND("txn list"));
+            ADMIN_HEALTH_ADVISE(
+                health, of_group(ADMIN_TRANSACTION_OLD, id),
+                admin_text(
+                    "a transaction that shard %u coordinates has held locks in shard %u for %s",
+                    leader->lock_coordinator, id, admin_duration(leader->lock_age_ms).text),
+                ": ", "%s says what it waits for (docs/run/troubleshooting.md)",
+                ADMIN_COMMAND("txn list"));
         return;
     }
     if (admin_redundancy_group_starts(status, id))
@@ -231,9 +239,9 @@ static void group_judge(const struct admin_status *status, const struct admin_sh
     for (size_t i = 0; group != NULL && i < group->replica_count; i++)
         about.lacks_node |= admin_status_with_data(status, group->replicas[i].node) == NULL;
     if (missing == 0)
-        admin_health_add(health, about, "shard %u has no leader that serves", id);
+        ADMIN_HEALTH_ADD(health, about, "shard %u has no leader that serves", id);
     else
-        admin_health_add(health, about,
+        ADMIN_HEALTH_ADD(health, about,
                          "shard %u has no leader that serves: %u of its %u replicas are missing, "
                          "and it needs %u",
                          id, missing, voters, voters / 2 + 1);
@@ -338,20 +346,21 @@ static void disk_judge(const struct admin_status *status, const struct admin_sta
     struct admin_text free = admin_bytes(report->disk_free_bytes);
     struct admin_text needed = admin_bytes(report->disk_needed_bytes);
     if (report->disk_full)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_node(ADMIN_DISK_FULL, report->node),
-            "the disk of node %u at %s is full: %s are free and it needs %s; " ADMIN_ADVICE
+            admin_text("the disk of node %u at %s is full: %s are free and it needs %s",
+                       report->node, node->address, free.text, needed.text),
+            "; ",
             "delete keys or free space before other disks are full too. %s moves the node to a "
             "larger one",
-            report->node, node->address, free.text, needed.text,
             ADMIN_COMMAND("replace %u --with %s", report->node, replacement_of(status)));
     else if (report->disk_free_bytes / 2 < report->disk_needed_bytes)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_node(ADMIN_DISK_LOW, report->node),
-            "the disk of node %u at %s is nearly full: %s are free, and with less than %s it "
-            "counts as full; " ADMIN_ADVICE
-            "free space, or enlarge the disk. %s moves the node to a larger one",
-            report->node, node->address, free.text, needed.text,
+            admin_text("the disk of node %u at %s is nearly full: %s are free, and with less than "
+                       "%s it counts as full",
+                       report->node, node->address, free.text, needed.text),
+            "; ", "free space, or enlarge the disk. %s moves the node to a larger one",
             ADMIN_COMMAND("replace %u --with %s", report->node, replacement_of(status)));
 }
 
@@ -360,42 +369,35 @@ static void disk_judge(const struct admin_status *status, const struct admin_sta
 static void mapless_judge(const struct admin_status *status, const struct admin_status_node *node,
                           struct admin_health *health)
 {
-#define MAPLESS "node %u at %s has no map"
     const uint32_t id = node->report->node;
+    const struct admin_text mapless = admin_text("node %u at %s has no map", id, node->address);
+    const struct admin_text unlisted =
+        admin_text("%s, and the cluster's map does not have this node", mapless.text);
     const struct admin_about about = admin_about_node(ADMIN_NODE_MAPLESS, id);
     const struct cluster_map_node *known = admin_map_node(status->map, id);
     bool is_same =
         known != NULL && memcmp(&known->storage, &node->report->storage, WIRE_ID_SIZE) == 0;
     if (status->map == NULL)
-        admin_health_add(health, about, MAPLESS ". " ADMIN_ADVICE "%s", id, node->address,
-                         ADMIN_MAPLESS_HELP);
+        ADMIN_HEALTH_ADVISE(health, about, mapless, ". ", "%s", ADMIN_MAPLESS_HELP);
     else if (is_same && known->joined)
-        admin_health_add(health, about,
-                         MAPLESS " yet: " ADMIN_ADVICE "the other nodes must reach its address", id,
-                         node->address);
+        ADMIN_HEALTH_ADVISE(health, about, admin_text("%s yet", mapless.text), ": ",
+                            "the other nodes must reach its address");
     else if (is_same)
-        admin_health_add(health, about,
-                         MAPLESS ": `init` did not reach it; " ADMIN_ADVICE
-                                 "repeat the same `init`",
-                         id, node->address);
+        ADMIN_HEALTH_ADVISE(health, about, admin_text("%s: `init` did not reach it", mapless.text),
+                            "; ", "repeat the same `init`");
     else if (known != NULL)
-        admin_health_add(health, about,
-                         MAPLESS ": it was formatted again after its data was lost. " ADMIN_ADVICE
-                                 "%s",
-                         id, node->address,
-                         admin_members_allow_repair(status, id) ? ADMIN_LOST_HELP
-                                                                : no_majority_help(status).text);
+        ADMIN_HEALTH_ADVISE(
+            health, about,
+            admin_text("%s: it was formatted again after its data was lost", mapless.text), ". ",
+            "%s",
+            admin_members_allow_repair(status, id) ? ADMIN_LOST_HELP
+                                                   : no_majority_help(status).text);
     else if (!admin_members_allow_repair(status, id))
-        admin_health_add(health, about,
-                         MAPLESS ", and the cluster's map does not have this node. " ADMIN_ADVICE
-                                 "It can join when shard 0 has a majority again",
-                         id, node->address);
+        ADMIN_HEALTH_ADVISE(health, about, unlisted, ". ",
+                            "It can join when shard 0 has a majority again");
     else
-        admin_health_add(health, about,
-                         MAPLESS ", and the cluster's map does not have this node: " ADMIN_ADVICE
-                                 "%s",
-                         id, node->address, newcomer_help(status, node->address).text);
-#undef MAPLESS
+        ADMIN_HEALTH_ADVISE(health, about, unlisted, ": ", "%s",
+                            newcomer_help(status, node->address).text);
 }
 
 /* If the map has a node at this address, silent_judge reports that one. */
@@ -408,15 +410,17 @@ static void numberless_judge(const struct admin_status *status,
                         ? node->report->host
                         : net_address_host(node->address, host);
     if (status->map == NULL)
-        admin_health_add(health, about,
-                         "the node at %s is new, and waits for `init` of a new cluster, or for "
-                         "`grow` or `replace` of one that exists. " ADMIN_ADVICE
-                         "For a new cluster, %s",
-                         node->address, admin_advice_init().text);
+        ADMIN_HEALTH_ADVISE(health, about,
+                            admin_text("the node at %s is new, and waits for `init` of a new "
+                                       "cluster, or for `grow` or `replace` of one that exists",
+                                       node->address),
+                            ". ", "For a new cluster, %s", admin_advice_init().text);
     else if (node->id == 0 || state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
-        admin_health_add(health, about, "the node at %s %s new: " ADMIN_ADVICE "%s", node->address,
-                         node->report != NULL ? "is" : "does not admit this key, so it is probably",
-                         newcomer_help(status, node->address).text);
+        ADMIN_HEALTH_ADVISE(
+            health, about,
+            admin_text("the node at %s %s new", node->address,
+                       node->report != NULL ? "is" : "does not admit this key, so it is probably"),
+            ": ", "%s", newcomer_help(status, node->address).text);
 }
 
 /* Reports a node of the map at whose address a node with an empty data directory runs. */
@@ -430,15 +434,14 @@ static void wiped_judge(const struct admin_status *status, const struct admin_st
                        ADMIN_COMMAND("replace %s --with %s", dead.text, node->address));
     else
         help = no_majority_help(status);
-    admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, node->id),
-                     "node %u at %s %s. " ADMIN_ADVICE
-                     "If the disk is only not mounted, mount it and restart the node. %s",
-                     node->id, node->address,
-                     seems_new(status, node)
-                         ? "does not admit this key, though other nodes do, so its data directory "
-                           "is probably empty"
-                         : "does not answer, but a new node with an empty data directory does",
-                     help.text);
+    ADMIN_HEALTH_ADVISE(
+        health, admin_about_node(ADMIN_NODE_SILENT, node->id),
+        admin_text("node %u at %s %s", node->id, node->address,
+                   seems_new(status, node)
+                       ? "does not admit this key, though other nodes do, so its data directory "
+                         "is probably empty"
+                       : "does not answer, but a new node with an empty data directory does"),
+        ". ", "If the disk is only not mounted, mount it and restart the node. %s", help.text);
 }
 
 static void down_judge(const struct admin_status *status, const struct admin_status_node *node,
@@ -446,34 +449,33 @@ static void down_judge(const struct admin_status *status, const struct admin_sta
 {
     const struct admin_dead_name dead = admin_names_dead(status, node->id);
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
+    const struct admin_text finding =
+        admin_text("node %u at %s %s", node->id, node->address, node->reason);
     const char *with = replacement_of(status);
     if (!admin_members_allow_repair(status, node->id))
-        admin_health_add(
-            health, silent,
-            "node %u at %s %s: " ADMIN_ADVICE
+        ADMIN_HEALTH_ADVISE(
+            health, silent, finding, ": ",
             "%s; if it exits, its log says why. If it has another address now, run %s. %s",
-            node->id, node->address, node->reason, admin_advice_start(node->address).text,
+            admin_advice_start(node->address).text,
             ADMIN_COMMAND("node address %u ADDRESS", node->id), no_majority_help(status).text);
     else if (status->map != NULL && admin_map_replicas_on(status->map, node->id) == 0)
-        admin_health_add(
-            health, silent, "node %u at %s %s, and has no replicas: " ADMIN_ADVICE "%s, or run %s",
-            node->id, node->address, node->reason, admin_advice_start(node->address).text,
+        ADMIN_HEALTH_ADVISE(
+            health, silent, admin_text("%s, and has no replicas", finding.text), ": ",
+            "%s, or run %s", admin_advice_start(node->address).text,
             ADMIN_COMMAND("%s %s --dead", dead.is_machine ? "shrink" : "node remove", dead.text));
     else if (with == any_machine && admin_advice_dev_process(node->address) != 0)
-        admin_health_add(health, silent,
-                         "node %u at %s %s: " ADMIN_ADVICE
-                         "%s; if it exits, its log says why. If its data is lost, run %s%s",
-                         node->id, node->address, node->reason,
-                         admin_advice_start(node->address).text,
-                         ADMIN_COMMAND("dev replace s%zu", admin_advice_dev_process(node->address)),
-                         silence_text(status, node->id).text);
+        ADMIN_HEALTH_ADVISE(
+            health, silent, finding, ": ",
+            "%s; if it exits, its log says why. If its data is lost, run %s%s",
+            admin_advice_start(node->address).text,
+            ADMIN_COMMAND("dev replace s%zu", admin_advice_dev_process(node->address)),
+            silence_text(status, node->id).text);
     else
-        admin_health_add(
-            health, silent,
-            "node %u at %s %s: " ADMIN_ADVICE
+        ADMIN_HEALTH_ADVISE(
+            health, silent, finding, ": ",
             "%s; if it exits, its log says why. If it runs, check its address and the firewall. If "
             "it is gone for good, %srun %s%s",
-            node->id, node->address, node->reason, admin_advice_start(node->address).text,
+            admin_advice_start(node->address).text,
             with == any_machine ? "set up a new machine (docs/run/growing.md#adding-machines) and "
                                 : "",
             ADMIN_COMMAND("replace %s --with %s", dead.text, with),
@@ -486,27 +488,25 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
     if (state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
         return;
     const struct admin_about silent = admin_about_node(ADMIN_NODE_SILENT, node->id);
+    const struct admin_text finding =
+        admin_text("node %u at %s %s", node->id, node->address, node->reason);
     const struct admin_status_node *other = admin_status_with_data(status, node->id);
     if (admin_failure_is_of_key(node->failure) && !seems_new(status, node))
-        admin_health_add(health, silent, "node %u at %s %s", node->id, node->address, node->reason);
+        ADMIN_HEALTH_ADD(health, silent, "%s", finding.text);
     else if (node->failure == ADMIN_FAILURE_NAME)
-        admin_health_add(health, silent,
-                         "node %u at %s %s: " ADMIN_ADVICE ADMIN_NAME_HELP
-                         ". If the node has another address now, run %s",
-                         node->id, node->address, node->reason,
-                         ADMIN_COMMAND("node address %u ADDRESS", node->id));
+        ADMIN_HEALTH_ADVISE(health, silent, finding, ": ",
+                            ADMIN_NAME_HELP ". If the node has another address now, run %s",
+                            ADMIN_COMMAND("node address %u ADDRESS", node->id));
     else if (other != NULL)
-        admin_health_add(health, admin_about_node(ADMIN_NODE_ADDRESS_WRONG, node->id),
-                         "node %u runs at %s, but the cluster looks for it at %s: " ADMIN_ADVICE
-                         "if it has moved, run %s",
-                         node->id, other->address, node->address,
-                         ADMIN_COMMAND("node address %u %s", node->id, other->address));
+        ADMIN_HEALTH_ADVISE(health, admin_about_node(ADMIN_NODE_ADDRESS_WRONG, node->id),
+                            admin_text("node %u runs at %s, but the cluster looks for it at %s",
+                                       node->id, other->address, node->address),
+                            ": ", "if it has moved, run %s",
+                            ADMIN_COMMAND("node address %u %s", node->id, other->address));
     else if (admin_status_has_unfinished_recovery(status))
-        admin_health_add(health, silent,
-                         "node %u at %s %s. " ADMIN_ADVICE
-                         "If the unfinished recovery has left it out, keep it off. Otherwise start "
-                         "it again with its data",
-                         node->id, node->address, node->reason);
+        ADMIN_HEALTH_ADVISE(health, silent, finding, ". ",
+                            "If the unfinished recovery has left it out, keep it off. Otherwise "
+                            "start it again with its data");
     else if (is_new_at(status, node->address) || seems_new(status, node))
         wiped_judge(status, node, health);
     else
@@ -544,11 +544,11 @@ static void slowness_judge(const struct cluster_map *map, const struct admin_nod
     for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
         if (strcmp(report->slow_cause, causes[i].name) != 0)
             continue;
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_node(ADMIN_NODE_SLOW, report->node),
-            "node %u is slow, and lets others lead: %s takes %u ms; " ADMIN_ADVICE
-            "check %s, or %s (docs/run/repair.md#a-slow-disk-or-link)",
-            report->node, causes[i].work, report->slow_wait_ms, causes[i].part,
+            admin_text("node %u is slow, and lets others lead: %s takes %u ms", report->node,
+                       causes[i].work, report->slow_wait_ms),
+            "; ", "check %s, or %s (docs/run/repair.md#a-slow-disk-or-link)", causes[i].part,
             can_be_drained(map, report->node)
                 ? admin_text("drain the node with %s", ADMIN_COMMAND("node drain %u", report->node))
                       .text
@@ -557,7 +557,7 @@ static void slowness_judge(const struct cluster_map *map, const struct admin_nod
                       .text);
         return;
     }
-    admin_health_add(health, admin_about_node(ADMIN_NODE_SLOW, report->node),
+    ADMIN_HEALTH_ADD(health, admin_about_node(ADMIN_NODE_SLOW, report->node),
                      "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u "
                      "ms (docs/run/repair.md#a-slow-disk-or-link)",
                      report->node, report->disk_ms, report->link_ms);
@@ -573,10 +573,10 @@ static void proxies_judge(const struct admin_status *status, const struct admin_
         if (peer != NULL && peer->uptime_ms > ADMIN_STARTED_MS &&
             admin_report_silence(report, peer->node) == NULL &&
             admin_report_silence(peer, report->node) == NULL)
-            admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
-                             "node %u reaches node %u only through other nodes: " ADMIN_ADVICE
-                             "check the network between them, and its MTU",
-                             report->node, peer->node);
+            ADMIN_HEALTH_ADVISE(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
+                                admin_text("node %u reaches node %u only through other nodes",
+                                           report->node, peer->node),
+                                ": ", "check the network between them, and its MTU");
     }
 }
 
@@ -587,50 +587,50 @@ static void measures_judge(const struct admin_status *status,
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, report);
     if (rebuilds.count > 0 && rebuilds.missing_bytes > 0)
-        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, report->node),
-                         "node %u is %s. " ADMIN_ADVICE
-                         "Free space there, or choose another node with %s",
-                         report->node, admin_rebuilds_text(&rebuilds).text,
-                         ADMIN_COMMAND("replica replace SHARD %u --to NODE", report->node));
+        ADMIN_HEALTH_ADVISE(
+            health, admin_about_node(ADMIN_NODE_COPYING, report->node),
+            admin_text("node %u is %s", report->node, admin_rebuilds_text(&rebuilds).text), ". ",
+            "Free space there, or choose another node with %s",
+            ADMIN_COMMAND("replica replace SHARD %u --to NODE", report->node));
     else if (rebuilds.count > 0)
-        admin_health_add(health, admin_about_node(ADMIN_NODE_COPYING, report->node),
+        ADMIN_HEALTH_ADD(health, admin_about_node(ADMIN_NODE_COPYING, report->node),
                          "node %u is %s", report->node, admin_rebuilds_text(&rebuilds).text);
     for (size_t i = 0; i < report->replica_count; i++) {
         if (report->replicas[i].count_differs)
-            admin_health_add(
+            ADMIN_HEALTH_ADVISE(
                 health, of_replica(ADMIN_REPLICA_DIFFERS, report->node, report->replicas[i].group),
-                "shard %u has other rows on node %u than on its leader, so one of the two has lost "
-                "keys: " ADMIN_ADVICE
-                "run %s (docs/run/upgrading.md#missing-keys-from-earlier-versions)",
-                report->replicas[i].group, report->node, ADMIN_COMMAND("verify"));
+                admin_text("shard %u has other rows on node %u than on its leader, so one of the "
+                           "two has lost keys",
+                           report->replicas[i].group, report->node),
+                ": ", "run %s (docs/run/upgrading.md#missing-keys-from-earlier-versions)",
+                ADMIN_COMMAND("verify"));
     }
     if (report->refuses_requesters)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_node(ADMIN_REQUESTERS_REFUSED, report->node),
-            "node %u refuses further routers and libtorc programs: it serves %u; " ADMIN_ADVICE
-            "stop some, or let programs share a router (docs/use/limits.md#the-cluster)",
-            report->node, report->requesters);
+            admin_text("node %u refuses further routers and libtorc programs: it serves %u",
+                       report->node, report->requesters),
+            "; ", "stop some, or let programs share a router (docs/use/limits.md#the-cluster)");
     if (report->state_calls_unseen != 0)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_node(ADMIN_STATE_CALLS_UNSEEN, report->node),
-            "node %u does not see the calls of its RocksDB, so it cannot pace writes: " ADMIN_ADVICE
-            "run it with a supported version of RocksDB",
-            report->node);
+            admin_text("node %u does not see the calls of its RocksDB, so it cannot pace writes",
+                       report->node),
+            ": ", "run it with a supported version of RocksDB");
     if (report->slow)
         slowness_judge(status->map, report, health);
     if (report->no_time[0] != '\0' && report->uptime_ms <= ADMIN_STARTED_MS)
-        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, report->node),
-                         "node %u sets no expiry: %s. " ADMIN_ADVICE
-                         "It has only just started, so look again in a few seconds",
-                         report->node, report->no_time);
+        ADMIN_HEALTH_ADVISE(health, admin_about_node(ADMIN_TIME_UNKNOWN, report->node),
+                            admin_text("node %u sets no expiry: %s", report->node, report->no_time),
+                            ". ", "It has only just started, so look again in a few seconds");
     else if (report->no_time[0] != '\0')
-        admin_health_add(health, admin_about_node(ADMIN_TIME_UNKNOWN, report->node),
+        ADMIN_HEALTH_ADD(health, admin_about_node(ADMIN_TIME_UNKNOWN, report->node),
                          "node %u sets no expiry: %s (docs/run/repair.md)", report->node,
                          report->no_time);
     uint64_t offset_ms = report->clock_ahead_ms < 0 ? -(uint64_t)report->clock_ahead_ms
                                                     : (uint64_t)report->clock_ahead_ms;
     if (offset_ms > CLOCK_OFFSET_MS_MAX)
-        admin_health_add(health, admin_about_node(ADMIN_CLOCK_WRONG, report->node),
+        ADMIN_HEALTH_ADD(health, admin_about_node(ADMIN_CLOCK_WRONG, report->node),
                          "the clock of node %u is %s %s the others (docs/run/repair.md)",
                          report->node, admin_duration(offset_ms).text,
                          report->clock_ahead_ms < 0 ? "behind" : "ahead of");
@@ -638,12 +638,13 @@ static void measures_judge(const struct admin_status *status,
         const struct admin_silence *silent = &report->silent_peers[i];
         const struct admin_node_report *peer = admin_status_up(status, silent->node);
         if (peer != NULL && peer->uptime_ms > ADMIN_STARTED_MS)
-            admin_health_add(health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
-                             "node %u has not heard node %u for %s, though both run: " ADMIN_ADVICE
-                             "check the "
-                             "network between them, and that node %u finds node %u at its address",
-                             report->node, peer->node, admin_duration(silent->silent_ms).text,
-                             peer->node, report->node);
+            ADMIN_HEALTH_ADVISE(
+                health, admin_about_node(ADMIN_LINK_DOWN, peer->node),
+                admin_text("node %u has not heard node %u for %s, though both run", report->node,
+                           peer->node, admin_duration(silent->silent_ms).text),
+                ": ",
+                "check the network between them, and that node %u finds node %u at its address",
+                peer->node, report->node);
     }
 }
 
@@ -656,12 +657,13 @@ static void lag_judge(const struct admin_status *status, uint32_t node,
     const struct admin_lag lag =
         admin_lag_of(admin_status_shard(status, replica->group).leader, replica->replica);
     if (lag.is_behind)
-        admin_health_add(health, of_replica(ADMIN_REPLICA_BEHIND, node, replica->group),
-                         "node %u needs about %s to catch up with shard %u, and writes would wait "
-                         "that long if another node failed: " ADMIN_ADVICE
-                         "stop no other node. If the time does not fall, check the node's disk and "
-                         "link (docs/run/repair.md#a-replica-that-is-behind)",
-                         node, admin_duration(lag.catch_up_ms).text, replica->group);
+        ADMIN_HEALTH_ADVISE(health, of_replica(ADMIN_REPLICA_BEHIND, node, replica->group),
+                            admin_text("node %u needs about %s to catch up with shard %u, and "
+                                       "writes would wait that long if another node failed",
+                                       node, admin_duration(lag.catch_up_ms).text, replica->group),
+                            ": ",
+                            "stop no other node. If the time does not fall, check the node's disk "
+                            "and link (docs/run/repair.md#a-replica-that-is-behind)");
 }
 
 /* Reports what keeps a node from taking part. Returns whether it has a number and answers. */
@@ -679,28 +681,29 @@ static bool presence_judge(const struct admin_status *status, const struct admin
     }
     if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE &&
         admin_map_replicas_on(status->map, id) > 0 && !is_lost(status->map, id))
-        admin_health_add(health, admin_about_node(ADMIN_GROUP_MISPLACED, id),
-                         "node %u%s gives its replicas up, and still has %u; " ADMIN_ADVICE
-                         "%s follows that, and says what blocks it",
-                         id, node->report == NULL ? ", which is unreachable," : "",
-                         admin_map_replicas_on(status->map, id),
-                         ADMIN_COMMAND("node drain %u", id));
+        ADMIN_HEALTH_ADVISE(health, admin_about_node(ADMIN_GROUP_MISPLACED, id),
+                            admin_text("node %u%s gives its replicas up, and still has %u", id,
+                                       node->report == NULL ? ", which is unreachable," : "",
+                                       admin_map_replicas_on(status->map, id)),
+                            "; ", "%s follows that, and says what blocks it",
+                            ADMIN_COMMAND("node drain %u", id));
     if (node->report == NULL && id != 0) {
         silent_judge(status, node, health);
         return false;
     }
     if (node->report == NULL) {
-        admin_health_add(health, admin_about_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE),
+        ADMIN_HEALTH_ADD(health, admin_about_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE),
                          "the node at %s %s", node->address, node->reason);
         return false;
     }
     if (!node->report->initialised)
         mapless_judge(status, node, health);
     const struct trouble trouble = node_trouble(node->report);
-    if (node->report->trouble[0] != '\0')
-        admin_health_add(health, admin_about_node(trouble.code, id), "node %u at %s: %s%s", id,
-                         node->address, node->report->trouble,
-                         trouble.has_advice ? ADMIN_ADVICE : "");
+    struct admin_about about = admin_about_node(trouble.code, id);
+    about.has_advice = trouble.has_advice;
+    if (admin_report_is_in_trouble(node->report))
+        ADMIN_HEALTH_ADD(health, about, "node %u at %s: %s", id, node->address,
+                         node->report->trouble);
     disk_judge(status, node, health);
     return true;
 }
@@ -739,7 +742,7 @@ static void births_judge(const struct admin_status *status, struct admin_health 
 {
     const struct admin_text text = admin_births_text(status);
     if (text.text[0] != '\0')
-        admin_health_add(health, admin_about_cluster(ADMIN_CLUSTER_ID_SHARED), "%s", text.text);
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_CLUSTER_ID_SHARED), "%s", text.text);
 }
 
 static void groups_judge(const struct admin_status *status, struct admin_health *health)
@@ -763,40 +766,42 @@ static void voters_judge(const struct cluster_map *map, struct admin_health *hea
             places += group->replicas[i].fate != CLUSTER_LEAVES && is_gone;
         }
         if (voters < wanted && places > 0)
-            admin_health_add(
-                health, of_group(ADMIN_GROUP_DEGRADED, group->id),
-                "shard %u has %zu of its %zu voters since a recovery, and grows back on "
-                "nodes that have no replica of it: " ADMIN_ADVICE "stop no node until it has",
-                group->id, voters, wanted);
+            ADMIN_HEALTH_ADVISE(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+                                admin_text("shard %u has %zu of its %zu voters since a recovery, "
+                                           "and grows back on nodes that have no replica of it",
+                                           group->id, voters, wanted),
+                                ": ", "stop no node until it has");
         else if (voters < wanted)
-            admin_health_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
-                             "shard %u has %zu of its %zu voters, because a new replica does not "
-                             "vote yet: " ADMIN_ADVICE "stop no node until it does",
-                             group->id, voters, wanted);
+            ADMIN_HEALTH_ADVISE(
+                health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+                admin_text(
+                    "shard %u has %zu of its %zu voters, because a new replica does not vote yet",
+                    group->id, voters, wanted),
+                ": ", "stop no node until it does");
     }
 }
 
 static void replacements_judge(const struct admin_status *status, struct admin_health *health)
 {
-    const struct admin_text no_node = admin_text(
-        "finds no node that answers, has room and has no replica of it yet; " ADMIN_ADVICE
-        "%s adds one",
-        ADMIN_COMMAND("node add ADDRESS"));
-    const char *const reasons[] = {
-        [CLUSTER_NO_MAJORITY] = "has no majority; " ADMIN_ADVICE "start its nodes",
-        [CLUSTER_NO_NODE] = no_node.text,
-        [CLUSTER_NO_PLACE] =
-            "would have too many replicas on one host or in one zone; " ADMIN_ADVICE "bring the "
-            "missing nodes back, or add one (docs/run/sizing.md)",
+    const struct admin_text add = admin_text("%s adds one", ADMIN_COMMAND("node add ADDRESS"));
+    const struct {
+        const char *finding, *advice;
+    } reasons[] = {
+        [CLUSTER_NO_MAJORITY] = {"has no majority", "start its nodes"},
+        [CLUSTER_NO_NODE] = {"finds no node that answers, has room and has no replica of it yet",
+                             add.text},
+        [CLUSTER_NO_PLACE] = {"would have too many replicas on one host or in one zone",
+                              "bring the missing nodes back, or add one (docs/run/sizing.md)"},
     };
     struct admin_blocked list[CLUSTER_MAP_NODES_MAX];
     size_t count = admin_blocked_find(status, list);
     for (const struct admin_blocked *blocked = list; blocked < list + count; blocked++)
-        admin_health_add(health,
-                         of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
-                         "the cluster cannot move %u %s from node %u to other nodes: shard %u %s",
-                         blocked->replicas, blocked->replicas == 1 ? "replica" : "replicas",
-                         blocked->node, blocked->group, reasons[blocked->obstacle]);
+        ADMIN_HEALTH_ADVISE(
+            health, of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
+            admin_text("the cluster cannot move %u %s from node %u to other nodes: shard %u %s",
+                       blocked->replicas, blocked->replicas == 1 ? "replica" : "replicas",
+                       blocked->node, blocked->group, reasons[blocked->obstacle].finding),
+            "; ", "%s", reasons[blocked->obstacle].advice);
 }
 
 struct admin_text admin_loading_text(const struct cluster_map *map)
@@ -823,9 +828,10 @@ struct admin_text admin_loading_text(const struct cluster_map *map)
 static void loading_judge(const struct admin_status *status, struct admin_health *health)
 {
     const struct admin_text text = admin_loading_text(status->map);
+    struct admin_about about = admin_about_outage(admin_about_cluster(ADMIN_RESTORE_UNFINISHED));
+    about.has_advice = true;
     if (!admin_map_is_standby(status->map) && text.text[0] != '\0')
-        admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RESTORE_UNFINISHED)),
-                         "%s" ADMIN_ADVICE, text.text);
+        ADMIN_HEALTH_ADD(health, about, "%s", text.text);
 }
 
 static void users_judge(const struct admin_status *status, struct admin_health *health)
@@ -833,11 +839,12 @@ static void users_judge(const struct admin_status *status, struct admin_health *
     for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
         if (!at.report->has_unguarded_users || !at.report->refuses_users)
             continue;
-        admin_health_add(health, admin_about_cluster(ADMIN_USERS_UNGUARDED),
-                         "users are stored, but nodes listen without keys, so whoever reaches a "
-                         "node's port needs no password. " ADMIN_ADVICE
-                         "Turn keys on (docs/run/by-hand.md), or give every node the setting "
-                         "insecure: true");
+        ADMIN_HEALTH_ADVISE(
+            health, admin_about_cluster(ADMIN_USERS_UNGUARDED),
+            admin_text("users are stored, but nodes listen without keys, so whoever reaches a "
+                       "node's port needs no password"),
+            ". ",
+            "Turn keys on (docs/run/by-hand.md), or give every node the setting insecure: true");
         return;
     }
 }
@@ -845,11 +852,12 @@ static void users_judge(const struct admin_status *status, struct admin_health *
 static void recovery_judge(const struct admin_status *status, struct admin_health *health)
 {
     if (admin_status_has_unfinished_recovery(status))
-        admin_health_add(health, admin_about_outage(admin_about_cluster(ADMIN_RECOVERY_UNFINISHED)),
-                         "a recovery from a lost majority has not finished, so transactions over "
-                         "several shards wait, and some shards may not serve. " ADMIN_ADVICE
-                         "If the command no longer runs, %s prints the plan that finishes it",
-                         ADMIN_COMMAND("recover --lost NODES"));
+        ADMIN_HEALTH_ADVISE(
+            health, admin_about_outage(admin_about_cluster(ADMIN_RECOVERY_UNFINISHED)),
+            admin_text("a recovery from a lost majority has not finished, so transactions over "
+                       "several shards wait, and some shards may not serve"),
+            ". ", "If the command no longer runs, %s prints the plan that finishes it",
+            ADMIN_COMMAND("recover --lost NODES"));
 }
 
 static bool has_failure(const struct admin_status *status, enum admin_failure failure)
@@ -867,28 +875,26 @@ static void unknown_judge(const struct admin_status *status, struct admin_health
     const struct admin_about about =
         admin_about_outage(admin_about_cluster(ADMIN_CLUSTER_UNREACHABLE));
     if (has_failure(status, ADMIN_FAILURE_STRANGER))
-        admin_health_add(health, about,
-                         "no node admits this key. " ADMIN_ADVICE
-                         "If the cluster is new, set up all its machines and %s"
-                         ". Otherwise the key was revoked or never added, or the nodes' disks "
-                         "are empty: --key-file with the cluster key shows which",
-                         admin_advice_init().text);
+        ADMIN_HEALTH_ADVISE(health, about, admin_text("no node admits this key"), ". ",
+                            "If the cluster is new, set up all its machines and %s. Otherwise the "
+                            "key was revoked or never added, or the nodes' disks are empty: "
+                            "--key-file with the cluster key shows which",
+                            admin_advice_init().text);
     else if (has_failure(status, ADMIN_FAILURE_CLOSED))
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, about,
-            "no node completes the handshake, though the cluster may serve: " ADMIN_ADVICE
-            "check that the profile or cluster file is this cluster's, and not a copy "
-            "from before a rotation of keys");
+            admin_text("no node completes the handshake, though the cluster may serve"), ": ",
+            "check that the profile or cluster file is this cluster's, and not a copy from before "
+            "a rotation of keys");
     else if (admin_advice_is_for_dev())
-        admin_health_add(health, about,
-                         "no node of this development cluster answers: " ADMIN_ADVICE
-                         "start the cluster with %s",
-                         ADMIN_COMMAND("dev up --detach"));
+        ADMIN_HEALTH_ADVISE(health, about,
+                            admin_text("no node of this development cluster answers"), ": ",
+                            "start the cluster with %s", ADMIN_COMMAND("dev up --detach"));
     else
-        admin_health_add(health, about,
-                         "no node answers at the addresses that were asked. The cluster may serve "
-                         "at others: " ADMIN_ADVICE
-                         "check the addresses, and whether the nodes run");
+        ADMIN_HEALTH_ADVISE(health, about,
+                            admin_text("no node answers at the addresses that were asked. The "
+                                       "cluster may serve at others"),
+                            ": ", "check the addresses, and whether the nodes run");
 }
 
 /* Whether nodes of earlier versions keep an old cluster serving. Those of this version do not, even as leaders. */
@@ -908,10 +914,12 @@ static bool is_served_by_old_nodes(const struct admin_status *status)
 static void old_level_judge(const struct admin_status *status, struct admin_health *health)
 {
     const struct admin_about about = admin_about_cluster(ADMIN_UPGRADE_NEEDED);
-    admin_health_add(health, is_served_by_old_nodes(status) ? about : admin_about_outage(about),
-                     "the cluster has feature level %u, and this version serves only from level %d "
-                     "on. " ADMIN_ADVICE "%s",
-                     status->map->feature_level, TORC_LEVEL_SERVED, ADMIN_LEVEL_HELP);
+    ADMIN_HEALTH_ADVISE(
+        health, is_served_by_old_nodes(status) ? about : admin_about_outage(about),
+        admin_text(
+            "the cluster has feature level %u, and this version serves only from level %d on",
+            status->map->feature_level, TORC_LEVEL_SERVED),
+        ". ", "%s", ADMIN_LEVEL_HELP);
     for (size_t i = 0; i < status->count; i++)
         (void)presence_judge(status, &status->nodes[i], health);
 }

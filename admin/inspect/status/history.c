@@ -23,7 +23,6 @@ enum {
     IMPORT_FRESH_MS = 3000, /* A follower reports each second. */
     IMPORT_CLOSE_MS = 2000, /* From this lag on, the follower itself says "catching up". */
     FULL_PERCENT = 80,
-    TEXT_SIZE = 512,
 };
 
 /* The recorder, the standby's loader or the follower of a Redis, as its newest report describes it. */
@@ -32,7 +31,7 @@ struct tool {
     uint64_t silent_ms;                     /* Without a report: the longest uptime of a node. */
     bool has_point;
     uint64_t lag_ms;
-    char phase[TEXT_SIZE], trouble[TEXT_SIZE];
+    char phase[ADMIN_TEXT_SIZE], trouble[ADMIN_TEXT_SIZE];
 };
 
 static struct tool tool_of(const struct admin_status *status, enum admin_tool kind,
@@ -149,7 +148,7 @@ static void history_show(const struct tool *tool, const char *archive, struct ad
 
 struct promotion {
     bool is_known;
-    char obstacle[TEXT_SIZE]; /* "": there is none. */
+    char obstacle[ADMIN_TEXT_SIZE]; /* "": there is none. */
 };
 
 /* The loader notices a shard without a leader only after some time. Loaders before version 0.20 report nothing. */
@@ -175,9 +174,8 @@ static struct promotion promotion_of(const struct admin_status *status, const st
     case ADMIN_PROMOTION_BETWEEN_POINTS:
         return (struct promotion){true, "it is between two points"};
     case ADMIN_PROMOTION_CLOCKS_BEHIND:
-        admin_append(promotion.obstacle, TEXT_SIZE,
-                     "the clocks of the source's shards are %s ahead of its own",
-                     admin_duration(tool->report->promotion_wait_ms).text);
+        ADMIN_STORE(promotion.obstacle, "the clocks of the source's shards are %s ahead of its own",
+                    admin_duration(tool->report->promotion_wait_ms).text);
         return promotion;
     default:
         return (struct promotion){.is_known = false};
@@ -255,7 +253,7 @@ void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
 
 static json_t *printable_json(const char *text)
 {
-    char copy[TEXT_SIZE];
+    char copy[ADMIN_TEXT_SIZE];
     admin_store_printable(copy, sizeof(copy), text);
     return json_string(copy);
 }
@@ -378,14 +376,14 @@ static bool archive_judge(const struct tool *tool, const char *archive, struct a
     if (report == NULL || state_of(tool) == MISSING)
         return false;
     if (report->is_damaged) {
-        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_DAMAGED),
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_HISTORY_DAMAGED),
                          "the archive is damaged, and new points cannot be restored until the "
                          "recorder has stored new images: %s",
                          tool->trouble);
         return true;
     }
     if (report->is_unreadable && state_of(tool) != STUCK) {
-        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_DAMAGED),
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_HISTORY_DAMAGED),
                          "the recorder cannot read its archive back: %s", tool->trouble);
         return true;
     }
@@ -404,27 +402,29 @@ static void recorder_judge(const struct tool *tool, const char *archive,
         return;
     switch (state_of(tool)) {
     case MISSING:
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_cluster(ADMIN_RECORDER_MISSING),
-            "no recorder has reported %s, so new writes cannot be restored: " ADMIN_ADVICE
-            "start the recorder of %s again%s, or turn the history off with %s",
-            silence_text(tool).text, archive,
+            admin_text("no recorder has reported %s, so new writes cannot be restored",
+                       silence_text(tool).text),
+            ": ", "start the recorder of %s again%s, or turn the history off with %s", archive,
             admin_advice_is_for_dev() ? admin_text(" (%s)", ADMIN_COMMAND("dev up --detach")).text
                                       : "",
             ADMIN_COMMAND("history stop"));
         break;
     case STUCK:
-        admin_health_add(health, admin_about_cluster(ADMIN_RECORDER_STUCK),
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_RECORDER_STUCK),
                          "the recorder stores no new point: %s", tool->trouble);
         break;
     case INCOMPLETE:
-        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_INCOMPLETE),
-                         "the history has no complete point yet, so nothing can be restored from "
-                         "it%s: " ADMIN_ADVICE "wait until the recorder has read all vnodes",
-                         work_text(tool).text);
+        ADMIN_HEALTH_ADVISE(
+            health, admin_about_cluster(ADMIN_HISTORY_INCOMPLETE),
+            admin_text(
+                "the history has no complete point yet, so nothing can be restored from it%s",
+                work_text(tool).text),
+            ": ", "wait until the recorder has read all vnodes");
         break;
     case LATE:
-        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_BEHIND),
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_HISTORY_BEHIND),
                          "the newest complete point of the history is %s old, and later writes "
                          "cannot be restored yet%s",
                          admin_duration(tool->lag_ms).text, delay_text(tool).text);
@@ -441,30 +441,31 @@ static void journals_judge(const struct admin_status *status, struct admin_healt
     struct admin_about about = admin_about_cluster(ADMIN_JOURNAL_FULL);
     about.group = fullest.group;
     if (fullest.bytes > size_max / 100 * FULL_PERCENT)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, about,
-            "the journal of shard %u has %s of at most %s, and the history gets a gap when it "
-            "overflows: " ADMIN_ADVICE
-            "get the recorder to store points again, or give it a larger --journal-size",
-            fullest.group, admin_bytes(fullest.bytes).text, admin_bytes(size_max).text);
+            admin_text("the journal of shard %u has %s of at most %s, and the history gets a gap "
+                       "when it overflows",
+                       fullest.group, admin_bytes(fullest.bytes).text, admin_bytes(size_max).text),
+            ": ", "get the recorder to store points again, or give it a larger --journal-size");
 }
 
 static void lineage_judge(const struct tool *tool, const struct cluster_map *map, uint64_t unix_ms,
                           struct admin_health *health)
 {
     if (tool->report != NULL && tool->report->is_superseded && !is_superseded(map))
-        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
-                         "a standby of this cluster was promoted, so two clusters may take writes "
-                         "and grant the same locks: " ADMIN_ADVICE
-                         "stop this cluster's routers, and make it a standby of the other one. If "
-                         "the promotion was a test, delete %s/promoted",
-                         map->settings.archive);
+        ADMIN_HEALTH_ADVISE(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
+                            admin_text("a standby of this cluster was promoted, so two clusters "
+                                       "may take writes and grant the same locks"),
+                            ": ",
+                            "stop this cluster's routers, and make it a standby of the other one. "
+                            "If the promotion was a test, delete %s/promoted",
+                            map->settings.archive);
     if (tool->has_point && tool->report->point_ms > unix_ms + AHEAD_MS)
-        admin_health_add(health, admin_about_cluster(ADMIN_HISTORY_AHEAD),
-                         "the time of the history's newest point is %s in the future, so --at does "
-                         "not find recent points: " ADMIN_ADVICE
-                         "check the clocks. Restore with --point, or begin a new archive",
-                         admin_duration(tool->report->point_ms - unix_ms).text);
+        ADMIN_HEALTH_ADVISE(health, admin_about_cluster(ADMIN_HISTORY_AHEAD),
+                            admin_text("the time of the history's newest point is %s in the "
+                                       "future, so --at does not find recent points",
+                                       admin_duration(tool->report->point_ms - unix_ms).text),
+                            ": ", "check the clocks. Restore with --point, or begin a new archive");
 }
 
 static void standby_judge(const struct admin_status *status, const struct tool *tool,
@@ -477,35 +478,37 @@ static void standby_judge(const struct admin_status *status, const struct tool *
         admin_health_note(health, "the standby is paused, and falls further behind; %s resumes it",
                           ADMIN_COMMAND("standby resume"));
     if (is_superseded(status->map))
-        admin_health_add(
-            health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
-            "a standby of this cluster was promoted, so this cluster is closed, and its clients "
-            "get LOADING: " ADMIN_ADVICE "make it a standby of the other cluster with %s. If no "
-            "client uses the other cluster, %s opens this one again",
-            ADMIN_COMMAND("standby follow ARCHIVE"), ADMIN_COMMAND("standby promote --as-is"));
+        ADMIN_HEALTH_ADVISE(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
+                            admin_text("a standby of this cluster was promoted, so this cluster is "
+                                       "closed, and its clients get LOADING"),
+                            ": ",
+                            "make it a standby of the other cluster with %s. If no client uses the "
+                            "other cluster, %s opens this one again",
+                            ADMIN_COMMAND("standby follow ARCHIVE"),
+                            ADMIN_COMMAND("standby promote --as-is"));
     else if (admin_map_has_history(status->map))
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_cluster(ADMIN_STANDBY_STUCK),
-            "a switch has not ended, so this cluster is closed and loads no point: " ADMIN_ADVICE
-            "if that command was interrupted, repeat it");
+            admin_text("a switch has not ended, so this cluster is closed and loads no point"),
+            ": ", "if that command was interrupted, repeat it");
     else if (state == MISSING)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, admin_about_cluster(ADMIN_STANDBY_LOADER_MISSING),
-            "the standby's loader has not reported %s, so the standby falls behind: " ADMIN_ADVICE
-            "start %s again",
-            silence_text(tool).text, ADMIN_COMMAND("standby follow ARCHIVE"));
+            admin_text("the standby's loader has not reported %s, so the standby falls behind",
+                       silence_text(tool).text),
+            ": ", "start %s again", ADMIN_COMMAND("standby follow ARCHIVE"));
     else if (state == STUCK)
-        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_STUCK),
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_STANDBY_STUCK),
                          "the standby loads no new point: %s", tool->trouble);
     else if (state == INCOMPLETE)
-        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
                          "the standby has no complete point yet, so it cannot take over%s",
                          work_text(tool).text);
     else if (promotion.obstacle[0] != '\0')
-        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_NOT_PROMOTABLE),
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_STANDBY_NOT_PROMOTABLE),
                          "the standby cannot be promoted now: %s", promotion.obstacle);
     else if (state == LATE && !paused)
-        admin_health_add(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
                          "the standby is %s behind its source%s", admin_duration(tool->lag_ms).text,
                          work_text(tool).text);
 }
@@ -529,12 +532,14 @@ static void import_judge(const struct tool *tool, struct admin_health *health)
 {
     const struct admin_about about = admin_about_cluster(ADMIN_IMPORT_STOPPED);
     if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase, WIRE_PHASE_STOPPED) != 0)
-        admin_health_add(health, about,
-                         "the follower has not reported %s, and the source keeps its writes only "
-                         "for a while: " ADMIN_ADVICE "start %s again, with the same spool",
-                         silence_text(tool).text, ADMIN_COMMAND("import ADDRESS --follow"));
+        ADMIN_HEALTH_ADVISE(health, about,
+                            admin_text("the follower has not reported %s, and the source keeps its "
+                                       "writes only for a while",
+                                       silence_text(tool).text),
+                            ": ", "start %s again, with the same spool",
+                            ADMIN_COMMAND("import ADDRESS --follow"));
     else if (tool->trouble[0] != '\0')
-        admin_health_add(health, about, "the follower makes no progress: %s", tool->trouble);
+        ADMIN_HEALTH_ADD(health, about, "the follower makes no progress: %s", tool->trouble);
 }
 
 void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,

@@ -135,7 +135,7 @@ void admin_problem_kind_merge(struct admin_problem_kind *whole,
 
 /* Finds or adds the problem's kind, and stores its position in the problem. */
 static struct admin_problem_kind *kind_of(struct admin_health *health,
-                                          struct admin_problem *problem, const char *format)
+                                          struct admin_problem *problem, const void *origin)
 {
     struct admin_problem_kind *alike = NULL;
     for (problem->kind = 0; problem->kind < health->kind_count; problem->kind++) {
@@ -143,7 +143,7 @@ static struct admin_problem_kind *kind_of(struct admin_health *health,
         if (kind->first.code != problem->code)
             continue;
         if (kind->first.state == problem->state && kind->first.lacks_node == problem->lacks_node &&
-            strcmp(kind->format, format) == 0)
+            kind->origin == origin)
             return kind;
         alike = kind;
     }
@@ -154,22 +154,13 @@ static struct admin_problem_kind *kind_of(struct admin_health *health,
     TORC_ASSERT(health->kind_count < ADMIN_KINDS_MAX);
     struct admin_problem_kind *kind = &health->kinds[health->kind_count++];
     kind->first = *problem;
-    kind->format = format;
+    kind->origin = origin;
     kind->count = kind->node_count = kind->group_count = 0;
     return kind;
 }
 
-static void take_advice_mark(struct admin_problem *problem)
-{
-    char *mark = strchr(problem->text, ADMIN_ADVICE[0]);
-    if (mark == NULL)
-        return;
-    problem->advice_at = (size_t)(mark - problem->text);
-    memmove(mark, mark + 1, strlen(mark));
-}
-
-void admin_health_add(struct admin_health *health, struct admin_about about, const char *format,
-                      ...)
+void admin_health_add(struct admin_health *health, const void *origin, struct admin_about about,
+                      const char *finding, const char *gap, const char *advice)
 {
     struct admin_problem problem = {.code = about.code,
                                     .state = about.is_outage ? ADMIN_UNAVAILABLE : ADMIN_DEGRADED,
@@ -178,11 +169,16 @@ void admin_health_add(struct admin_health *health, struct admin_about about, con
                                     .lacks_node = about.lacks_node};
     if (about.machine != NULL)
         ADMIN_STORE(problem.machine, "%s", about.machine);
-    ADMIN_FORMAT(problem.text, format);
-    take_advice_mark(&problem);
+    ADMIN_STORE(problem.text, "%s", finding);
+    if (about.has_advice || advice[0] != '\0') {
+        problem.finding_size = strlen(problem.text);
+        ADMIN_APPEND(problem.text, "%s", advice[0] != '\0' ? gap : "");
+        problem.advice_at = strlen(problem.text);
+        ADMIN_APPEND(problem.text, "%s", advice);
+    }
     if (health->state != ADMIN_UNAVAILABLE)
         health->state = problem.state;
-    struct admin_problem_kind *kind = kind_of(health, &problem, format);
+    struct admin_problem_kind *kind = kind_of(health, &problem, origin);
     admin_problems_add(health->problems, &health->count, &health->left_out, &problem);
     kind->count++;
     if (about.node != ADMIN_NO_NODE)

@@ -74,8 +74,8 @@ struct admin_problem {
     enum admin_health_state state; /* The health of a cluster that has only this problem. */
     uint32_t node, group;
     char text[ADMIN_PROBLEM_SIZE];
-    size_t
-        advice_at; /* Where the advice in the text begins. 0: it has none, so readers need that of the code. */
+    /* The size of what is wrong, and where the advice begins. Both 0: the text has no advice, so readers need that of the code. */
+    size_t finding_size, advice_at;
     size_t
         settings_at; /* Where sentences about settings begin, at the text's end. 0: it has none. */
     char machine[CLUSTER_HOST_SIZE]; /* These two are as in struct admin_about. "": no machine. */
@@ -101,11 +101,11 @@ enum {
     ADMIN_KIND_GROUPS_MAX = CLUSTER_GROUPS_MAX,
 };
 
-/* Problems with the same code, state, `lacks_node` and format string. They differ only in numbers and names, so
+/* Problems with the same code, state, `lacks_node` and origin. They differ only in numbers and names, so
  * one of them can stand for all. A kind also counts the problems for which the list has no room. */
 struct admin_problem_kind {
     struct admin_problem first;
-    const char *format;
+    const void *origin; /* Stands for the statement that has added them. */
     size_t count;
     /* Distinct nodes and groups. */
     uint32_t nodes[ADMIN_KIND_NODES_MAX], groups[ADMIN_KIND_GROUPS_MAX];
@@ -138,6 +138,7 @@ struct admin_about {
     uint32_t node, group;
     bool is_outage;      /* Some keys cannot be read or written. */
     bool lacks_node;     /* The problem is due to a node that is unreachable (causes.h). */
+    bool has_advice;     /* The finding comes from another module, and includes what to do. */
     const char *machine; /* For a router, or a node without a number. May be NULL. */
 };
 
@@ -145,14 +146,21 @@ struct admin_about admin_about_cluster(enum admin_code code);
 struct admin_about admin_about_node(enum admin_code code, uint32_t node);
 struct admin_about admin_about_outage(struct admin_about about);
 
-/* In the format of a problem, this mark stands between what is wrong and what to do. It is not printed.
- * At the end of a format, it says that the text has its advice somewhere else. */
-#define ADMIN_ADVICE "\037"
-
 void admin_health_clear(struct admin_health *health);
-/* Both keep `format`, which must be a literal. A note for which there is no room is dropped. */
-void admin_health_add(struct admin_health *health, struct admin_about about, const char *format,
-                      ...) __attribute__((format(printf, 3, 4)));
+void admin_health_add(struct admin_health *health, const void *origin, struct admin_about about,
+                      const char *finding, const char *gap, const char *advice);
+/* Adds a problem. The admin_text `finding` says what is wrong, and the format says what to do. `gap`, such as ": ", joins
+ * the two where they are shown together. */
+#define ADMIN_HEALTH_ADVISE(health, about, finding, gap, ...)                                      \
+    do {                                                                                           \
+        static char origin;                                                                        \
+        admin_health_add(health, &origin, about, (finding).text, gap,                              \
+                         admin_text(__VA_ARGS__).text);                                            \
+    } while (0)
+/* The same without advice. The format says what is wrong. */
+#define ADMIN_HEALTH_ADD(health, about, ...)                                                       \
+    ADMIN_HEALTH_ADVISE(health, about, admin_text(__VA_ARGS__), "", "%s", "")
+/* Keeps `format`, which must be a literal. A note for which there is no room is dropped. */
 void admin_health_note(struct admin_health *health, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Adds a note whose text is ready. Notes of one `kind` share a line, as those of one format do. Keeps `kind`. */

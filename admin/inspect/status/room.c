@@ -53,11 +53,12 @@ static void repairs_judge(const struct survey *survey, struct admin_health *heal
                 about.group = map->groups[g].id;
         }
         if (count > 0)
-            admin_health_add(
+            ADMIN_HEALTH_ADVISE(
                 health, about,
-                "the cluster cannot move %u %s from node %u to other nodes: %s. " ADMIN_ADVICE "%s",
-                count, count == 1 ? "replica" : "replicas", about.node,
-                admin_room_text(map, &shortfall).text, ADMIN_ROOM_HELP);
+                admin_text("the cluster cannot move %u %s from node %u to other nodes: %s", count,
+                           count == 1 ? "replica" : "replicas", about.node,
+                           admin_room_text(map, &shortfall).text),
+                ". ", "%s", ADMIN_ROOM_HELP);
     }
 }
 

@@ -23,15 +23,16 @@ static void absence_judge(const struct admin_machines *machines, struct admin_he
         return;
     const struct admin_about about = admin_about_outage(admin_about_cluster(ADMIN_NO_ROUTER));
     if (routers->refused_peer[0] != '\0')
-        admin_health_add(health, about,
-                         "no router serves, so Redis clients cannot use the cluster, and the nodes "
-                         "refuse a key from %s: " ADMIN_ADVICE
-                         "start a router with a key that %s shows",
-                         routers->refused_peer, ADMIN_COMMAND("access list"));
+        ADMIN_HEALTH_ADVISE(health, about,
+                            admin_text("no router serves, so Redis clients cannot use the cluster, "
+                                       "and the nodes refuse a key from %s",
+                                       routers->refused_peer),
+                            ": ", "start a router with a key that %s shows",
+                            ADMIN_COMMAND("access list"));
     else
-        admin_health_add(
-            health, about,
-            "no router serves, so Redis clients cannot use the cluster: " ADMIN_ADVICE
+        ADMIN_HEALTH_ADVISE(
+            health, about, admin_text("no router serves, so Redis clients cannot use the cluster"),
+            ": ",
             "%s, and read its log if it exits. If the cluster needs no router any more, run %s",
             admin_advice_start_router(machines).text, ADMIN_COMMAND("router forget"));
 }
@@ -52,20 +53,23 @@ static void state_judge(const struct admin_machines *machines, size_t at,
 {
     const struct admin_router *router = &machines->routers.list[at];
     if (router->state == WIRE_ROUTER_REFUSED)
-        admin_health_add(
+        ADMIN_HEALTH_ADVISE(
             health, about_router(ADMIN_ROUTER_REFUSED, machines, at),
-            "the router at %s serves no client, because its key '%s' was revoked: " ADMIN_ADVICE
+            admin_text("the router at %s serves no client, because its key '%s' was revoked",
+                       router->address, router->key),
+            ": ",
             "stop the router, or restart it with a key from %s. If the revocation was a mistake, "
             "give that command the old key with --file",
-            router->address, router->key, ADMIN_COMMAND("access add NAME --role router"));
+            ADMIN_COMMAND("access add NAME --role router"));
     if (router->state == WIRE_ROUTER_UNREACHABLE && router->silent_ms < WIRE_ROUTER_MISSED_MS)
-        admin_health_add(health, about_router(ADMIN_ROUTER_UNREACHABLE, machines, at),
-                         "the router at %s has been unreachable for %s: " ADMIN_ADVICE
-                         "%s, or check its network. If it is gone for good, "
-                         "%s, or wait until it has been gone for 15 minutes",
-                         router->address, admin_duration(router->silent_ms).text,
-                         admin_advice_start(router->address).text,
-                         admin_advice_forget(router).text);
+        ADMIN_HEALTH_ADVISE(health, about_router(ADMIN_ROUTER_UNREACHABLE, machines, at),
+                            admin_text("the router at %s has been unreachable for %s",
+                                       router->address, admin_duration(router->silent_ms).text),
+                            ": ",
+                            "%s, or check its network. If it is gone for good, %s, or wait until "
+                            "it has been gone for 15 minutes",
+                            admin_advice_start(router->address).text,
+                            admin_advice_forget(router).text);
 }
 
 /* Whether clients have no other way to this router than a port whose certificate has expired. */
@@ -92,15 +96,17 @@ static void certificates_judge(const struct admin_machines *machines, uint64_t u
             continue;
         const struct admin_about about = about_router(ADMIN_CERTIFICATE_EXPIRING, machines, i);
         if (expiry_ms <= unix_ms)
-            admin_health_add(health, locks_all ? admin_about_outage(about) : about,
-                             "the certificate of the router at %s expired at %s, so TLS clients "
-                             "refuse to connect: " ADMIN_ADVICE RENEWAL_HELP,
-                             router->address, admin_date(expiry_ms, "?").text, renew.text);
+            ADMIN_HEALTH_ADVISE(health, locks_all ? admin_about_outage(about) : about,
+                                admin_text("the certificate of the router at %s expired at %s, so "
+                                           "TLS clients refuse to connect",
+                                           router->address, admin_date(expiry_ms, "?").text),
+                                ": ", RENEWAL_HELP, renew.text);
         else if (expiry_ms - unix_ms < (uint64_t)CERTIFICATE_DAYS * DAY_MS)
-            admin_health_add(health, about,
-                             "the certificate of the router at %s expires at %s, and TLS clients "
-                             "then refuse to connect: " ADMIN_ADVICE RENEWAL_HELP,
-                             router->address, admin_date(expiry_ms, "?").text, renew.text);
+            ADMIN_HEALTH_ADVISE(health, about,
+                                admin_text("the certificate of the router at %s expires at %s, and "
+                                           "TLS clients then refuse to connect",
+                                           router->address, admin_date(expiry_ms, "?").text),
+                                ": ", RENEWAL_HELP, renew.text);
     }
 }
 
@@ -122,7 +128,7 @@ static void refusals_judge(const struct admin_machines *machines, uint64_t unix_
             about_router(is_full ? ADMIN_ROUTER_FULL : ADMIN_ROUTER_LOCKS_OUT, machines, i);
         about.is_outage = !has_open;
         if (is_full)
-            admin_health_add(health, about,
+            ADMIN_HEALTH_ADD(health, about,
                              "the router at %s refuses new clients, because its %s have reached %s",
                              router->address,
                              admin_counted(router->report->clients, "connection").text,
@@ -130,12 +136,12 @@ static void refusals_judge(const struct admin_machines *machines, uint64_t unix_
                                  ? "the limit clients_max"
                                  : "the limit for TLS, which is half of clients_size_max");
         else if (refusal == WIRE_REFUSAL_NO_PASSWORD)
-            admin_health_add(health, about,
+            ADMIN_HEALTH_ADD(health, about,
                              "the router at %s refuses the clients of other machines, because the "
                              "user default has no password",
                              router->address);
         else if (refusal == WIRE_REFUSAL_CERTIFICATE && admin_router_expiry_ms(router) > unix_ms)
-            admin_health_add(health, about,
+            ADMIN_HEALTH_ADD(health, about,
                              "TLS clients refuse the certificate of the router at %s, which is not "
                              "valid by that machine's clock",
                              router->address);

@@ -149,13 +149,10 @@ static void subjects_add(const struct admin_problem_kind *kind, struct admin_tex
 /* An effect has no advice, but keeps what the text says about settings. */
 static void effect_add(const struct admin_problem *problem, struct admin_text *text)
 {
-    size_t size = problem->advice_at;
-    while (size > 0 && strchr(" .:;", problem->text[size - 1]) != NULL)
-        size--;
-    if (size == 0)
+    if (problem->advice_at == 0)
         admin_text_add(text, "%s", problem->text);
     else
-        admin_text_add(text, "%.*s%s", (int)size, problem->text,
+        admin_text_add(text, "%.*s%s", (int)problem->finding_size, problem->text,
                        problem->settings_at == 0 ? "" : problem->text + problem->settings_at);
 }
 

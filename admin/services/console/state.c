@@ -215,9 +215,7 @@ static json_t *order_json(const struct admin_view *view)
 static json_t *problem_json(const struct admin_problem *problem)
 {
     const struct admin_code_row *row = admin_code_row(problem->code);
-    size_t size = problem->advice_at != 0 ? problem->advice_at : strlen(problem->text);
-    while (size > 0 && strchr(" .:;", problem->text[size - 1]) != NULL)
-        size--;
+    const size_t size = problem->advice_at != 0 ? problem->finding_size : strlen(problem->text);
     struct admin_text finding = admin_text("%.*s", (int)size, problem->text);
     const struct admin_text advice = problem->advice_at != 0
                                          ? admin_text("%s", problem->text + problem->advice_at)

@@ -91,12 +91,11 @@ Test(causes, each_problem_has_one_cause_even_if_all_codes_apply)
     site_make(3, 1, 3);
     admin_machines_find(&site.status, &machines);
     for (int round = 0; round < 4; round++) {
-        for (enum admin_code code = 0; code < ADMIN_CODE_COUNT; code++)
-            admin_health_add(
-                &health,
-                (struct admin_about){
-                    .code = code, .node = 1, .lacks_node = round < 2, .is_outage = round % 2 == 0},
-                "text");
+        for (enum admin_code code = 0; code < ADMIN_CODE_COUNT; code++) {
+            const struct admin_about about = {
+                .code = code, .node = 1, .lacks_node = round < 2, .is_outage = round % 2 == 0};
+            ADMIN_HEALTH_ADD(&health, about, "text");
+        }
     }
     admin_causes_find(&health, &machines, &causes);
     json_t *json = admin_causes_json(&causes);

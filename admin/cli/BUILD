@@ -63,7 +63,6 @@ cc_library(
         "//lib/base:log",
         "//lib/base:program",
         "//lib/base:system",
-        "//lib/wire:proto",
         "//ring/cluster",
         "//ring/cluster:map",
     ],

@@ -30,3 +30,15 @@ bool admin_error_advise(struct admin_error *error, enum wire_trouble trouble)
     ADMIN_APPEND(error->text, "%s", admin_trouble(trouble).text);
     return false;
 }
+
+struct base_bytes admin_error_detail(const struct admin_error *error)
+{
+    const bool has_code = error->reason.code != WIRE_TROUBLE_NONE;
+    return base_bytes_of(error->text, has_code ? error->reason.detail_size : strlen(error->text));
+}
+
+void admin_error_add(struct admin_error *error, const char *words)
+{
+    error->reason = (struct wire_reason){0};
+    ADMIN_APPEND(error->text, "%s", words);
+}

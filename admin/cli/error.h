@@ -40,4 +40,9 @@ void admin_error_copy(struct admin_error *error, const struct admin_error *cause
  * since it may run with other options. */
 bool admin_error_advise(struct admin_error *error, enum wire_trouble trouble);
 
+/* Returns the text without the advice of its code, for a caller that has better advice. Borrows from the error. */
+struct base_bytes admin_error_detail(const struct admin_error *error);
+/* Appends words. That drops the code, because a program that words its advice anew would lose them. */
+void admin_error_add(struct admin_error *error, const char *words);
+
 #endif /* TORC_ADMIN_CLI_ERROR_H */

@@ -437,9 +437,9 @@ const char *admin_status_missing(const struct admin_status *status, uint32_t gro
             continue;
         if (admin_report_replica(node->report, group) != NULL)
             return NULL;
-        reason = node->report == NULL               ? node->reason
-                 : node->report->trouble[0] != '\0' ? "takes part in nothing"
-                                                    : "does not know it yet";
+        reason = node->report == NULL                       ? node->reason
+                 : admin_report_is_in_trouble(node->report) ? "takes part in nothing"
+                                                            : "does not know it yet";
     }
     return reason;
 }

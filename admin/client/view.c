@@ -249,8 +249,7 @@ const char *admin_view_replica_note(const struct admin_view *view,
 
 bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node)
 {
-    const struct admin_node_report *report = admin_status_report(&view->status, node);
-    return report != NULL && report->trouble[0] != '\0';
+    return admin_report_is_in_trouble(admin_status_report(&view->status, node));
 }
 
 struct admin_shard admin_view_shard(const struct admin_view *view, uint32_t id)

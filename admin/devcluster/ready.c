@@ -237,12 +237,11 @@ static int level_raise(const struct admin_status *status, uint64_t deadline_ms,
     for (size_t i = 0; i < map->node_count && options.without_count < ADMIN_UPGRADE_WITHOUT_MAX;
          i++) {
         const uint32_t id = map->nodes[i].id;
-        const struct admin_node_report *report = admin_status_report(status, id);
-        if (!is_needed(map, id) || (report != NULL && report->trouble[0] != '\0'))
+        if (!is_needed(map, id) || admin_report_is_in_trouble(admin_status_report(status, id)))
             options.without[options.without_count++] = id;
     }
     struct base_builder obstacles = base_builder_empty(base_allocator_system());
-    struct admin_error error;
+    struct admin_error error = {0};
     const struct admin_upgrade_plan plan = admin_upgrade_judge(status, &options, &obstacles);
     *flaw = admin_text("%s", plan.to == plan.from ? admin_long_text(&obstacles) : "");
     base_builder_fini(&obstacles);

@@ -165,7 +165,7 @@ static json_t *process_json(const struct admin_config_process *process)
 json_t *admin_config_json(const struct admin_status *status)
 {
     struct admin_config_processes all;
-    struct admin_config_notes notes;
+    static struct admin_config_notes notes;
     json_t *stored = json_object(), *texts = json_array(), *processes = json_array();
     admin_config_processes_find(status, &all);
     find_notes(&all, &notes);

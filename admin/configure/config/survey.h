@@ -8,14 +8,15 @@
 
 #include <jansson.h>
 
+#include "admin/cli/text.h"
 #include "admin/client/status.h"
 
-enum { ADMIN_CONFIG_NOTES_MAX = 32, ADMIN_CONFIG_NOTE_SIZE = 512 };
+enum { ADMIN_CONFIG_NOTES_MAX = 32 };
 
 struct admin_config_notes { /* Sentences without a full stop, the most urgent first. */
     size_t count;
     const char *names[ADMIN_CONFIG_NOTES_MAX]; /* The setting of each. Borrowed from the status. */
-    char texts[ADMIN_CONFIG_NOTES_MAX][ADMIN_CONFIG_NOTE_SIZE];
+    char texts[ADMIN_CONFIG_NOTES_MAX][ADMIN_TEXT_SIZE];
 };
 
 void admin_config_notes_find(const struct admin_status *status,

@@ -66,7 +66,7 @@ static uint32_t node_judge(const struct admin_status *status, const struct clust
             named->id);
         return from;
     }
-    if (node->report->trouble[0] != '\0') {
+    if (admin_report_is_in_trouble(node->report)) {
         base_builder_format(
             obstacles,
             "%snode %u at %s takes part in nothing: %s. --without %u continues without it", line,
@@ -194,6 +194,11 @@ static bool all_have(struct raising *raising, uint32_t level)
     }
     admin_status_discover(&target, &now);
     bool all = now.map != NULL && now.map->feature_level >= level;
+    if (!all)
+        ADMIN_FAIL_INTO(
+            raising->error,
+            "the cluster has feature level %u, and no node answers with a map of that level yet",
+            level);
     for (size_t i = 0; all && i < map->node_count; i++) {
         const struct admin_status_node *node = admin_status_listed(&now, map->nodes[i].id);
         if (is_left_out(raising->options, map->nodes[i].id))

@@ -20,7 +20,7 @@ static bool is_interrupted(void *context)
 
 struct admin_objects *admin_bucket_open(const char *location)
 {
-    struct admin_error failure;
+    struct admin_error failure = {0};
     struct admin_objects *objects = admin_objects_open(location, false, &failure);
     if (objects == NULL)
         admin_fail("%s", failure.text);

@@ -105,7 +105,7 @@ static int copy_users(struct backup *backup)
 static int copy_keys(struct backup *backup, const struct admin_cut_result *taken)
 {
     unsigned vnode_bits = admin_cut_map(backup->cut)->vnode_bits;
-    struct admin_error failure;
+    struct admin_error failure = {0};
     struct copying copying = {
         .keys = {.vnode_bits = vnode_bits,
                  .spool.dir = backup->temp_dir != NULL ? backup->temp_dir : backup->dir,

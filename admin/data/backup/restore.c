@@ -188,7 +188,7 @@ static bool is_new_cluster(const struct restore *restore, uint64_t count)
 /* Limits cannot change under the mark. The old writer would still know the old ones. */
 static int settings_copy(struct restore *restore)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     uint64_t version = restore->view.map.settings.version;
     if (!admin_settings_copy(&restore->manifest.settings, &restore->view, restore->way, &error))
         return admin_fail("the source's settings cannot be copied, so no key was restored: %s",

@@ -377,7 +377,7 @@ enum torc_status admin_source_psync_check(const struct admin_source *source,
 
 int admin_source_check(const struct admin_source_checks *checks, json_t **ret_json)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     struct examination exam = {.checks = checks, .spool_room = UINT64_MAX};
     json_t *json = NULL;
     int code = 0;

@@ -22,7 +22,7 @@ static int link_fail(const struct admin_source_link *link)
 
 static int layout_get(const struct admin_source *source, struct admin_source_layout *layout)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     const struct admin_source_peer given = admin_source_peer_of(source);
     if (admin_source_layout_get(source, &given, &error, layout) != TORC_OK)
         return admin_fail("%s", error.text);
@@ -39,7 +39,7 @@ static struct admin_source_link *primary_connect(const struct admin_source *sour
                                                  int cancel_fd,
                                                  char ret_name[ADMIN_SOURCE_NAME_SIZE])
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     struct admin_source server = *source;
     struct admin_source_link *link = NULL;
     if (!admin_source_move(&server, peer->host, peer->port))

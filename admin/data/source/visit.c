@@ -8,7 +8,7 @@ bool admin_source_visit_begin(const struct admin_source *source,
                               const struct admin_source_peer *peer, unsigned limit_ms,
                               struct admin_source_visit *ret_visit)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     struct admin_source_reply reply;
     const struct itimerspec limit = {.it_value = {limit_ms / 1000, limit_ms % 1000 * 1000000L}};
     struct admin_source_visit visit = {.timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)};

@@ -57,7 +57,7 @@ static void failover_end(struct admin_source_watcher *watcher, struct base_bytes
 static bool look(struct admin_source_watcher *watcher)
 {
     struct admin_source_reply info;
-    struct admin_error error; /* The tool's own link reports the same troubles. */
+    struct admin_error error = {0}; /* The tool's own link reports the same troubles. */
     pthread_mutex_lock(&watcher->mutex);
     const struct admin_source_peer peer = watcher->attached;
     bool is_stale = watcher->is_new && watcher->link != NULL;

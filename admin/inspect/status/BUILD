@@ -30,7 +30,6 @@ cc_library(
         "//lib/net:address",
         "//lib/net:key",
         "//lib/wire:op",
-        "//lib/wire:proto",
         "//lib/wire:status_counters",
         "//lib/wire:troubles",
         "//ring",

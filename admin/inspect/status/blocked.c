@@ -7,8 +7,8 @@ static enum cluster_liveness liveness_of(const struct admin_status *status,
 {
     const struct admin_node_report *report = admin_status_report(status, id);
     /* A node that has just started is heard in a moment, and a damaged one rebuilds its replicas itself. */
-    bool returns =
-        report != NULL && (report->uptime_ms <= ADMIN_STARTED_MS || report->trouble[0] != '\0');
+    bool returns = report != NULL &&
+                   (report->uptime_ms <= ADMIN_STARTED_MS || admin_report_is_in_trouble(report));
     uint64_t unheard_ms = admin_report_unheard_ms(judge, id);
     bool is_overdue = judge->replace_after_ms != 0 && unheard_ms >= judge->replace_after_ms;
     if (unheard_ms != 0)

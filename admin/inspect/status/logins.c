@@ -53,7 +53,8 @@ static bool has_key_for_users(void)
 static const struct admin_status_node *node_with_newest_map(const struct admin_status *status)
 {
     for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);) {
-        if (at.report->trouble[0] == '\0' && at.report->map_version >= status->map->version)
+        if (!admin_report_is_in_trouble(at.report) &&
+            at.report->map_version >= status->map->version)
             return at.node;
     }
     return NULL;

@@ -61,11 +61,11 @@ static struct admin_text memory_text(const struct figures *figures)
 /* Returns why the node has no figures to show, or NULL. */
 static const char *absence_of(const struct admin_status_node *node)
 {
-    return node->report == NULL               ? node->reason
-           : node->report->node == 0          ? "is new, and has no number yet"
-           : !node->report->initialised       ? "has no map yet"
-           : node->report->trouble[0] != '\0' ? "runs, but takes part in no shard"
-                                              : NULL;
+    return node->report == NULL                       ? node->reason
+           : node->report->node == 0                  ? "is new, and has no number yet"
+           : !node->report->initialised               ? "has no map yet"
+           : admin_report_is_in_trouble(node->report) ? "runs, but takes part in no shard"
+                                                      : NULL;
 }
 
 static struct admin_text state_text(const struct admin_status *status,

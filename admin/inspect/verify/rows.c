@@ -203,7 +203,7 @@ static const char *damage_of(const struct admin_node_report *report, uint32_t sh
     const struct admin_replica_report *replica = admin_report_replica(report, shard);
     if (replica != NULL && replica->lost)
         return replica->trouble;
-    return report->trouble[0] == '\0' ? NULL : report->trouble;
+    return admin_report_is_in_trouble(report) ? report->trouble : NULL;
 }
 
 static void add_replica(struct comparison *run, const struct admin_status *status, uint32_t id)

@@ -47,10 +47,10 @@ struct verify {
 __attribute__((format(printf, 2, 3))) static void flaw_add(struct verify *run, const char *format,
                                                            ...)
 {
-    char text[512];
-    ADMIN_FORMAT(text, format);
+    struct admin_text flaw;
+    ADMIN_FORMAT(flaw.text, format);
     if (json_array_size(run->flaws) < FLAWS_MAX)
-        json_array_append_new(run->flaws, json_string(text));
+        json_array_append_new(run->flaws, json_string(flaw.text));
 }
 
 /* ---- Keys ---- */

@@ -405,7 +405,7 @@ static int publish(struct profile *profile, bool agreed)
     profile->invite.auto_hosts = profile->is_auto ? host_count(profile) : 0;
     struct base_builder text = base_builder_empty(base_allocator_system());
     admin_invite_write(&profile->invite, &text);
-    struct admin_error error;
+    struct admin_error error = {0};
     int code = admin_invite_parse(base_builder_bytes(&text), &error, &parsed)
                    ? admin_review_invite(&profile->invite, previous, profile->dir,
                                          ca_path_of(profile, "ca.crt").text, hosts_of(profile),

@@ -20,7 +20,6 @@ cc_library(
         "//lib/base:system",
         "//lib/net:address",
         "//lib/wire:envelope",
-        "//lib/wire:proto",
         "//ring",
         "//ring/cluster",
         "//ring/plan/vnodes",

@@ -134,7 +134,7 @@ static enum outcome map_send(const struct admin_map_spec *spec,
 {
     struct admin_caller *caller = admin_caller_new(&spec->cluster);
     bool must_save = sending->profile != NULL && sending->saved.size == 0;
-    struct admin_error error;
+    struct admin_error error = {0};
     enum outcome outcome = FAILED;
     if (!nodes_send(caller, spec, answers, true /* initialised */, first, sending, reason))
         outcome = OTHER_MAP;

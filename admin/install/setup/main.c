@@ -55,7 +55,7 @@ static int invite_read(const char *path, struct admin_invite *invite)
                             strerror(errno));
     if (isatty(fileno(in)))
         fprintf(stderr, "Paste the invite, or press Ctrl-C and see `torc-setup --help`.\n");
-    struct admin_error error;
+    struct admin_error error = {0};
     bool is_invite = admin_invite_read(in, &error, invite);
     if (!is_input)
         fclose(in);

@@ -310,7 +310,7 @@ static enum admin_follow_outcome failure_judge(struct admin_applier *applier,
     applier->refused_at = offset;
     if (applier->refusals < REFUSALS_MAX || gathered->count == 0)
         return ADMIN_FOLLOW_AGAIN;
-    return stop_at_command(applier, base_bytes_text(applier->config.site->trouble.text),
+    return stop_at_command(applier, admin_error_detail(&applier->config.site->trouble),
                            applier->config.site->limit, gathered->has_keys);
 }
 

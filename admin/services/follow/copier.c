@@ -322,7 +322,7 @@ static enum admin_follow_outcome turn_take(struct copier_primary *primary)
     if (outcome != ADMIN_FOLLOW_AGAIN)
         return outcome;
     if (copier->follower->wish->is_alone) {
-        ADMIN_APPEND(copier->site->trouble.text, ". Run this command again");
+        admin_error_add(&copier->site->trouble, ". Run this command again");
         return ADMIN_FOLLOW_STOPPED;
     }
     primary->trouble = copier->site->trouble;

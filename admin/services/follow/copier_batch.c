@@ -24,7 +24,7 @@ enum admin_follow_outcome admin_copier_site_retake(struct copier *copier, struct
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
     while (outcome == ADMIN_FOLLOW_AGAIN) {
         if (copier->follower->wish->is_alone && retry->tries >= LONE_TRIES_MAX) {
-            ADMIN_APPEND(site->trouble.text, ". Run this command again");
+            admin_error_add(&site->trouble, ". Run this command again");
             return ADMIN_FOLLOW_STOPPED;
         }
         admin_copier_tell(copier, retry->tries > 1 ? &site->trouble : NULL);
@@ -89,16 +89,16 @@ static enum admin_follow_outcome refusal_report(struct copier *copier,
 {
     struct admin_follow_site *site = copier->site;
     struct admin_source_reply name = {.number = 0}, key = name;
-    struct admin_text reason = admin_source_show(base_bytes_text(site->trouble.text));
+    struct admin_text reason = admin_source_show(admin_error_detail(&site->trouble));
     if (admin_source_reply_next(&command, &name) && admin_source_reply_next(&command, &key) &&
         base_slice_is(name.text, "XGROUP"))
         (void)admin_source_reply_next(&command, &key);
     if (base_slice_is(name.text, "FUNCTION"))
         return ADMIN_FAIL_AS(
             ADMIN_FOLLOW_STOPPED, &site->trouble,
-            "a library of the source's functions cannot be copied: %s. Change it there, and "
+            "a library of the source's functions cannot be copied: %s%s. Change it there, and "
             "run this command again",
-            reason.text);
+            reason.text, admin_trouble(site->trouble.reason.code).text);
     ADMIN_FAIL_INTO(&site->trouble, "the key \"%s\" in database %u cannot be copied: %s",
                     admin_source_show(key.text).text, copier->database, reason.text);
     admin_error_advise(&site->trouble, WIRE_TROUBLE_COPY_AT_LIMIT);

@@ -31,7 +31,7 @@ enum {
 
 int admin_finish_servers_check(struct finish *finish)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     if (!admin_finish_servers_are_steady(finish, &error))
         return admin_fail("%s. " CLOSED, error.text);
     const struct admin_tool_report *report = admin_finish_follower_report(finish->site.view);
@@ -208,7 +208,7 @@ static int writers_pause(struct finish *finish)
             return admin_fail("the cluster does not catch up, so the writers were not paused. Slow "
                               "them down or stop them. " CLOSED);
     }
-    struct admin_error error;
+    struct admin_error error = {0};
     if (!pause_send(finish, &error))
         return admin_fail("%s. Stop the writers yourself, and leave --pause-writers out",
                           error.text);
@@ -287,7 +287,7 @@ static int cluster_open(struct finish *finish)
 /* Returns ADMIN_EXIT_WRITTEN_AFTERWARDS if the open cluster may lack a write. */
 static int last_check(struct finish *finish)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     for (size_t i = 0; i < finish->count; i++) {
         struct finish_primary *primary = &finish->primaries[i];
         if (admin_finish_look(finish, primary, &primary->last) == 0 &&

@@ -25,7 +25,7 @@ static bool has_keys(const struct admin_follow_position *position)
 
 int admin_follow_way_choose(struct admin_follow_wish *wish)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     enum torc_status status =
         wish->scans ? TORC_OK : admin_source_psync_check(&wish->source, &error);
     if (status != TORC_UNSUPPORTED)
@@ -51,7 +51,7 @@ static int way_recall(struct follower *follower)
 
 static int spools_open(struct follower *follower)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     return follower->wish->scans || admin_primaries_open(&follower->source, &error)
                ? 0
                : admin_fail("%s", error.text);
@@ -73,7 +73,7 @@ static int migration_refuse(struct follower *follower, struct admin_error *error
 static int primaries_find(struct follower *follower, bool begins)
 {
     static const struct admin_follow_position none;
-    struct admin_error error;
+    struct admin_error error = {0};
     const struct admin_follow_position *position = begins ? &none : &follower->site.position;
     const struct admin_source_peer given = admin_source_peer_of(&follower->wish->source);
     struct admin_source_layout *layout = &follower->source.layout;
@@ -136,7 +136,7 @@ static json_t *checks_merge(json_t *all, json_t *one, const char *source)
 
 static int migrations_exclude(struct admin_primaries *source)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     for (size_t i = 0; source->layout.is_cluster && i < source->layout.count; i++) {
         if (admin_source_layout_get(source->source, &source->layout.primaries[i], &error,
                                     &source->seen) != TORC_OK)

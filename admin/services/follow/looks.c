@@ -30,7 +30,7 @@ enum { SILENT_MS = 10000 }; /* A follower reports each second. */
 enum torc_status admin_finish_ask(struct finish_primary *primary,
                                   struct admin_source_reply *ret_reply, const char *command)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     struct admin_source_link *link;
     enum torc_status status = admin_source_ask(primary->link, ret_reply, "%s", command);
     if (status != TORC_IO ||
@@ -156,7 +156,7 @@ static int address_recall(struct finish *finish)
 
 static int primary_open(struct finish *finish, size_t index)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     struct finish_primary *primary = &finish->primaries[index];
     const struct admin_source_peer *server = &finish->layout.primaries[index];
     const char *id = finish->site.position.streams[index].replication_id;
@@ -193,7 +193,7 @@ static bool slots_are_kept(const struct finish *finish, const struct admin_sourc
 
 int admin_finish_source_open(struct finish *finish)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     int code = finish->wish->source.port == 0 ? address_recall(finish) : 0;
     if (code != 0)
         return code;

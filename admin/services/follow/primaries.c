@@ -92,7 +92,7 @@ bool admin_primaries_open(struct admin_primaries *primaries, struct admin_error 
 
 void admin_primaries_close(struct admin_primaries *primaries, bool removes)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     TORC_ASSERT(!removes || primaries->replicas[0] != NULL);
     for (size_t i = ADMIN_FOLLOW_PRIMARIES_MAX; i-- > 0;) {
         if (removes && primaries->replicas[i] == NULL &&

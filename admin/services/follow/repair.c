@@ -316,10 +316,10 @@ static void page_fetch(struct repair *repair)
         }
         if (must_end(repair) || failures < (outcome == ADMIN_FOLLOW_AGAIN ? FAILURES_MAX : 1))
             continue;
-        ADMIN_APPEND(site->trouble.text, ". %s",
-                     outcome == ADMIN_FOLLOW_AGAIN
-                         ? "Run this command again; --pause-writers also holds expiries back"
-                         : "Delete or exclude the key, or run the follower with --restart");
+        admin_error_add(&site->trouble,
+                        outcome == ADMIN_FOLLOW_AGAIN
+                            ? ". Run this command again; --pause-writers also holds expiries back"
+                            : ". Delete or exclude the key, or run the follower with --restart");
         (void)key_give_up(repair, round.keys[0], site->trouble.text);
     }
 }
@@ -375,7 +375,7 @@ static enum admin_follow_outcome our_keys_repair(void *context, const struct tor
 /* The walk has a link of its own, since a look may replace the primary's link. */
 static void primary_search(struct repair *repair, const struct finish_primary *primary)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     struct admin_source_link *link = NULL;
     uint32_t selected = 0;
     if (admin_source_link_open(&primary->source, -1 /* cancel_fd */, &error, &link) != TORC_OK)

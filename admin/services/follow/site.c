@@ -29,10 +29,8 @@ static enum admin_follow_outcome outcome_of(struct admin_follow_site *site,
     text = text[0] != '\0' ? text : torc_status_text(status);
     const struct wire_reason reason = admin_router_reason(text);
     ADMIN_FAIL_INTO(&site->trouble, "%.*s", (int)reason.detail_size, text);
-    if (is_refused) /* The caller knows the command, and gives better advice. */
-        return ADMIN_FOLLOW_REFUSED;
     admin_error_advise(&site->trouble, reason.code);
-    return ADMIN_FOLLOW_AGAIN;
+    return is_refused ? ADMIN_FOLLOW_REFUSED : ADMIN_FOLLOW_AGAIN;
 }
 
 void admin_follow_site_close(struct admin_follow_site *site)

@@ -47,7 +47,7 @@ static int record(struct recorder_order *order, const struct admin_target_option
     int code = admin_target_find(where, &view.target);
     if (code != 0)
         return code;
-    struct admin_error failure;
+    struct admin_error failure = {0};
     order->objects = admin_objects_open(order->location, true /* may_create */, &failure);
     if (order->objects == NULL)
         return admin_refuse("%s", failure.text);
@@ -172,7 +172,7 @@ int admin_history_record_main(int argc, char **argv)
 int admin_history_record_once(struct admin_view *view, const char *archive,
                               struct admin_history_head *ret_head)
 {
-    struct admin_error failure;
+    struct admin_error failure = {0};
     const struct recorder_order order = {
         .objects = admin_objects_open(archive, true /* may_create */, &failure),
         .location = archive,

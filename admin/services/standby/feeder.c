@@ -249,16 +249,16 @@ uint64_t admin_feeder_tick(struct admin_feeder *feeder, bool flushes, uint64_t n
 
 static const struct admin_feeder_failure
     no_failure = {.status = ADMIN_FEEDER_OK},
-    replaced = {ADMIN_FEEDER_REPLACED, .text = "has other settings by now"},
+    replaced = {ADMIN_FEEDER_REPLACED, .why.text = "has other settings by now"},
     too_large = {ADMIN_FEEDER_TOO_LARGE,
-                 .text = "refuses a row that is larger than request_size_max"},
+                 .why.text = "refuses a row that is larger than request_size_max"},
     miscounted = {ADMIN_FEEDER_COUNT_DIFFERS,
-                  .text = "has another number of rows than the point; it gets its images again"};
+                  .why.text =
+                      "has another number of rows than the point; it gets its images again"};
 
 static struct admin_feeder_failure refused(struct wire_sentence why)
 {
-    return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, .text = why.text,
-                                         .trouble = why.code};
+    return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, .why = why};
 }
 
 static struct wire_sentence outcome_sentence(uint64_t outcome)
@@ -394,8 +394,7 @@ struct admin_feeder_failure admin_feeder_failure(const struct admin_feeder *feed
          at++) {
         const struct shard *shard = &feeder->shards[at];
         if (shard->waiting_since_ms != BASE_NEVER && now_ms - shard->waiting_since_ms > patience_ms)
-            return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, at, shard->obstacle.text,
-                                                 shard->obstacle.code};
+            return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, at, shard->obstacle};
     }
     return feeder->failure;
 }

@@ -39,8 +39,7 @@ enum admin_feeder_status {
 struct admin_feeder_failure {
     enum admin_feeder_status status;
     size_t shard_at;
-    const char *text;          /* Words that follow "shard N" (static memory), */
-    enum wire_trouble trouble; /* and their code, if they have one. */
+    struct wire_sentence why; /* Words that follow "shard N" (static memory). */
 };
 
 struct admin_feeder; /* Opaque. */

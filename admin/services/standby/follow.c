@@ -32,6 +32,7 @@ struct follower {
     struct admin_site site; /* First. */
     char archive[ADMIN_POSITION_TEXT_SIZE];
     bool was_standby;
+    bool is_paused;    /* The last turn has found the standby paused. */
     uint32_t recovery; /* The last one of this cluster that the follower has seen. */
     bool has_checked;  /* The archive fits the cluster, and the cluster's keys may go. */
     uint64_t version; /* The settings keep it until another loader takes the standby. 0: unknown. */
@@ -303,6 +304,8 @@ static int turn(struct follower *follower)
     TORC_ASSERT(follower->site.input.may_replace || !follower->has_checked);
     struct admin_site *site = &follower->site;
     const struct cluster_map_settings *settings = &site->view.map.settings;
+    const bool was_paused = follower->is_paused;
+    follower->is_paused = false;
     bool has_recovered = follower->recovery != site->view.map.recovery.begun;
     follower->recovery = site->view.map.recovery.begun;
     if (!cluster_map_is_standby(&site->view.map) && follower->was_standby) {
@@ -329,8 +332,9 @@ static int turn(struct follower *follower)
     if (settings->mark == WIRE_MARK_PAUSED) {
         /* `standby resume` raises the version once. A further rise means that a command has taken the standby. */
         follower->version = settings->version + 1;
-        if (follower->shown_phase == NULL || strcmp(follower->shown_phase, "paused") != 0)
+        if (!was_paused)
             (void)!admin_loader_look(site->loader); /* This may bring newer settings. */
+        follower->is_paused = true;
         return rest(follower, "paused", "", POLL_MIN_MS);
     }
     if (settings->history.id != 0)
@@ -343,7 +347,7 @@ static int address_check(const char *archive)
 {
     if (!admin_objects_is_remote(archive))
         return 0;
-    struct admin_error failure;
+    struct admin_error failure = {0};
     struct admin_objects *objects = admin_objects_open(archive, false /* may_create */, &failure);
     if (objects == NULL)
         return admin_refuse("%s", failure.text);

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "admin/cli/command.h"
 #include "admin/cli/text.h"
 #include "admin/data/points/lineage.h"
 #include "admin/services/standby/loader_int.h"
@@ -169,11 +170,11 @@ static bool feeder_is_well(struct admin_loader *loader)
         return false;
     if (failure.status == ADMIN_FEEDER_COUNT_DIFFERS)
         loader->miscounted_group = group;
-    admin_fail_with(&loader->failure,
-                    failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED
-                                                            : ADMIN_LOADER_FAILED,
-                    "shard %u %s", group, failure.trouble == WIRE_TROUBLE_NONE ? failure.text : "");
-    return admin_error_advise(&loader->failure, failure.trouble);
+    admin_fail_with(
+        &loader->failure,
+        failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED : ADMIN_LOADER_FAILED,
+        "shard %u %s", group, failure.why.code == WIRE_TROUBLE_NONE ? failure.why.text : "");
+    return admin_error_advise(&loader->failure, failure.why.code);
 }
 
 /* Drives the feeder until that shard's queue has room, or with SIZE_MAX until all requests are answered. */
@@ -462,13 +463,13 @@ bool loader_admits(struct admin_loader *loader, const struct admin_loader_input 
     return head->recovery <= position->recovery || head->recovery == input->accepted_recovery ||
            admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
                            "the source %s, so the standby may have writes that the "
-                           "source has lost. `standby promote --as-is` keeps them. Or follow with "
+                           "source has lost. %s keeps them. Or follow with "
                            "--accept-recovery %" PRIu64 " to drop them",
                            admin_history_rewinds(head->recovery) >
                                    admin_history_rewinds(position->recovery)
                                ? "has gone back in time, as after a start from old disks"
                                : "has had a recovery",
-                           head->recovery);
+                           ADMIN_COMMAND("standby promote --as-is"), head->recovery);
 }
 
 bool loader_find_target(struct admin_loader *loader, const struct admin_loader_input *input,

@@ -371,7 +371,7 @@ int admin_site_open_spool(struct admin_site *site, const char *dir)
     if (!S_ISDIR(found.st_mode) || found.st_uid != geteuid() || (found.st_mode & 077) != 0)
         return admin_refuse("the spool %s must be a directory that only this user can use",
                             path.text);
-    struct admin_error failure;
+    struct admin_error failure = {0};
     site->input.spool = admin_objects_directory(site->spool_name, false /* may_create */, &failure);
     return site->input.spool != NULL ? 0 : admin_refuse("%s", failure.text);
 }
@@ -511,7 +511,7 @@ int admin_site_conclude(struct admin_site *site,
 
 void admin_site_mirror(struct admin_site *site, const struct admin_saved_settings *source)
 {
-    struct admin_error error;
+    struct admin_error error = {0};
     if (!admin_settings_copy(source, &site->view, ADMIN_SETTINGS_MIRROR, &error))
         fprintf(stderr, "warning: some settings of the source are not copied: %s.\n", error.text);
 }

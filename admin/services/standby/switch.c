@@ -186,7 +186,7 @@ static int new_archive_check(struct handover *handover)
         return 0; /* A dry run makes no directory. */
     if (new_directory_make(handover) != 0 || owner_check(handover->new_name) != 0)
         return 1;
-    struct admin_error failure;
+    struct admin_error failure = {0};
     struct admin_objects *objects =
         admin_objects_open(handover->new_name, true /* may_create */, &failure);
     if (objects == NULL)
@@ -329,7 +329,7 @@ static int retention_copy(struct handover *handover)
         return 0;
     if (!admin_history_retention_read(old, &kept))
         return admin_fail("%s", old->failure.text);
-    struct admin_error failure;
+    struct admin_error failure = {0};
     struct admin_objects *objects =
         admin_objects_open(handover->new_name, false /* may_create */, &failure);
     if (objects == NULL)

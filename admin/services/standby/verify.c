@@ -84,7 +84,7 @@ static int cut_take(struct admin_site *site, struct admin_cut *cut,
 
 static int stored_read(struct verification *run, struct admin_cut *cut)
 {
-    struct admin_error failure;
+    struct admin_error failure = {0};
     const struct admin_cut_result *result = NULL;
     if (cut_take(&run->site, cut, &result) != 0 || result == NULL)
         return 1;

@@ -262,6 +262,8 @@ static void request_answer(struct mock *mock, uint64_t route, const struct wire_
 static enum torc_status place(struct mock *mock, const Torc__Wire__Place *change)
 {
     Torc__Wire__Map *map = mock->map;
+    if (change->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
+        return TORC_OK; /* The map keeps its level, as that of a node that lags does. */
     if (change->change_case == TORC__WIRE__PLACE__CHANGE_SET_MOVES) {
         map->moves->paused = change->set_moves->paused;
         map->moves->bytes_max = change->set_moves->bytes_max;

@@ -96,10 +96,10 @@ static json_t *losses_report(const struct admin_history_source *source,
             admin_count(manifest->keys + manifest->code_rows).text, admin_count(head->keys).text,
             head->number);
     if (losses->vnodes > 0)
-        fprintf(stderr,
-                "`restore --missing` can add the others from another point; `torc-admin history "
-                "check %s` lists the sound ones.\n",
-                source->word);
+        fprintf(
+            stderr,
+            "`restore --missing` can add the others from another point; %s lists the sound ones.\n",
+            ADMIN_COMMAND("history check %s", source->word));
     return ADMIN_JSON("objects", losses->objects, "vnodes", losses->vnodes, "keys", losses->keys,
                       "texts", json_incref(losses->context));
 }

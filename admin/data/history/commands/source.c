@@ -34,7 +34,7 @@ int admin_history_source_open(struct admin_history_source *source, const char *l
     TORC_ASSERT(word != NULL);
     admin_word_write(location, word);
     fclose(word);
-    struct admin_error failure;
+    struct admin_error failure = {0};
     source->objects = admin_objects_open(location, false /* may_create */, &failure);
     if (source->objects == NULL)
         return admin_refuse("%s", failure.text);

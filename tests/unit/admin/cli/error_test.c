@@ -37,3 +37,20 @@ Test(error, advice_has_its_code)
     const struct admin_text worded = admin_worded(error.text, error.reason);
     cr_assert_str_eq(worded.text, error.text);
 }
+
+Test(error, the_detail_has_no_advice)
+{
+    struct admin_error error = {.text = "too large"};
+    cr_assert(base_bytes_equal(admin_error_detail(&error), base_bytes_text("too large")));
+    admin_error_advise(&error, WIRE_TROUBLE_RAISE_LIMIT);
+    cr_assert(base_bytes_equal(admin_error_detail(&error), base_bytes_text("too large")));
+}
+
+Test(error, words_after_the_advice_reach_another_program)
+{
+    struct admin_error error = {.text = "too large"};
+    admin_error_advise(&error, WIRE_TROUBLE_RAISE_LIMIT);
+    admin_error_add(&error, ". Try again");
+    const struct admin_text worded = admin_worded(error.text, error.reason);
+    cr_assert_str_eq(worded.text, "too large; `torc-admin limits` raises the limit. Try again");
+}

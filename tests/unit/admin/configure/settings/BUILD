@@ -5,5 +5,6 @@ torc_unit_test(
     deps = [
         "//admin/configure/settings",
         "//tests/unit/admin:blank",
+        "//tests/unit/admin:mock",
     ],
 )

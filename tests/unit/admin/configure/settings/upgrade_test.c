@@ -4,10 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/report.h"
 #include "admin/cli/text.h"
+#include "admin/client/view.h"
 #include "lib/base/version.h"
 #include "lib/wire/routers.h"
 #include "tests/unit/admin/blank.h"
+#include "tests/unit/admin/mock.h"
 
 enum { NODES = 3, LOW = TORC_LEVEL_SERVED, HIGH = TORC_LEVEL_SERVED + 1 };
 
@@ -165,4 +168,19 @@ Test(upgrade, a_wrong_command_line_is_refused)
 {
     char *too_long[] = {"upgrade", "--nodes", "tcp://127.0.0.1:1", "--timeout", "0"};
     cr_assert_eq(admin_upgrade_main(5, too_long), 2);
+}
+
+/* The mock accepts the change, but its map keeps the level. */
+Test(upgrade, a_map_that_stays_below_the_level_is_the_reason)
+{
+    static struct mock mock;
+    static struct admin_view view;
+    struct admin_error error = {0};
+    mock_start(&mock, &(struct mock_options){.shards = 1, .feature_level = LOW});
+    cr_assert_eq(admin_view_open(&view, &(struct admin_target_options){mock.address, NULL}), 0);
+    options.deadline_ms = admin_now_ms() + 2000;
+    cr_assert_not(admin_upgrade_raise(&view.status, HIGH, &options, &error));
+    admin_view_close(&view);
+    mock_stop(&mock);
+    cr_assert_not_null(strstr(error.text, "no node answers with a map"), "%s", error.text);
 }

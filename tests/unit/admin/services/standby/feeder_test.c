@@ -86,8 +86,8 @@ Test(standby_feeder, a_full_disk_ends_the_load_with_its_reason)
 {
     answer(WIRE_REFUSED, TORC_FULL);
     struct admin_feeder_failure failure = admin_feeder_failure(feeder, PATIENCE_MS, now_ms);
-    cr_assert(failure.status == ADMIN_FEEDER_REFUSED && strstr(failure.text, "disk") != NULL);
-    cr_assert_eq(failure.trouble, WIRE_TROUBLE_STANDBY_DISK_FULL);
+    cr_assert(failure.status == ADMIN_FEEDER_REFUSED && strstr(failure.why.text, "disk") != NULL);
+    cr_assert_eq(failure.why.code, WIRE_TROUBLE_STANDBY_DISK_FULL);
     cr_assert_eq(admin_feeder_tick(feeder, true /* flushes */, now_ms + PATIENCE_MS), BASE_NEVER);
 }
 
@@ -100,7 +100,7 @@ Test(standby_feeder, silent_voters_are_tried_in_turn_and_a_stall_is_explained)
     answer(WIRE_BUSY, WIRE_BUSY_STUCK);
     cr_assert_eq(admin_feeder_failure(feeder, PATIENCE_MS, now_ms).status, ADMIN_FEEDER_OK);
     cr_assert_not_null(
-        strstr(admin_feeder_failure(feeder, PATIENCE_MS, now_ms + PATIENCE_MS).text, "locked"));
+        strstr(admin_feeder_failure(feeder, PATIENCE_MS, now_ms + PATIENCE_MS).why.text, "locked"));
 }
 
 /* A command's first request comes before its connections stand. */

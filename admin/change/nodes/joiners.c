@@ -127,7 +127,7 @@ static bool give_number(const struct cluster_map *map, const struct admin_found 
                         struct admin_text *ret_text)
 {
     const struct cluster_map_node *node = &found->node;
-    struct admin_error error;
+    struct admin_error error = {0};
     if (found->report->node == node->id ||
         admin_numbers_give(&map->cluster, &node, 1, admin_now_ms() + ADMIN_BUSY_DISK_MS, &error))
         return true;

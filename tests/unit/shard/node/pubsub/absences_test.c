@@ -84,7 +84,7 @@ Test(absences, a_silent_node_is_reported_again_when_it_returns)
     cr_assert_not(reports_for_submit(2, EVENTS, true));
 }
 
-/* Nobody else has answered for its shard, so it may still serve. */
+/* The silent node may still serve, since no other one has answered for its shard. */
 Test(absences, a_shard_without_a_leader_that_is_heard_is_reported_again_and_again)
 {
     times_roll_calls = true;
@@ -96,7 +96,7 @@ Test(absences, a_shard_without_a_leader_that_is_heard_is_reported_again_and_agai
     }
 }
 
-Test(absences, but_not_while_its_only_replica_is_stopped_as_planned)
+Test(absences, a_planned_stop_of_the_only_replica_is_not_reported)
 {
     times_roll_calls = true;
     cr_assert_not(reports_for_submit(1, EVENTS, false));

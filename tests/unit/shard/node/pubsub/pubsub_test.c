@@ -60,7 +60,7 @@ Test(node_pubsub, a_router_that_drains_confirms_no_unsubscribe)
 }
 
 /* The router learns in one turn that its session has ended, and that the subscriber wants to leave. */
-Test(node_pubsub, nor_does_one_whose_session_has_just_ended)
+Test(node_pubsub, a_router_whose_session_has_ended_confirms_no_unsubscribe)
 {
     listener->is_stopped = true;
     two_run(WIRE_SESSION_SILENT_MS + 100);

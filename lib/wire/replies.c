@@ -1,7 +1,7 @@
 #include "lib/wire/replies.h"
 
 static const char *const formats[WIRE_REPLY_COUNT] = {
-#define REPLY(name, status, limit, text)   [WIRE_REPLY_##name] = text,
+#define REPLY(name, status, limit, text)   [WIRE_REPLY_##name] = (text),
 #define REFUSAL(name, status, limit, text) [WIRE_REPLY_##name] = WIRE_REFUSAL_TEXT text,
 #include "lib/wire/replies.def"
 };

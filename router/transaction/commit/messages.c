@@ -193,10 +193,13 @@ static void publish(struct router_batch *batch, bool is_lost)
     TORC_ASSERT(!own->has_published);
     own->has_published = true;
     own->had_ticket = own->tickets[0] != 0;
-    own->is_late = has_lost_ticket(batch) ||
-                   batch->router->now_us >=
-                       wire_publisher_session(publisher_of(batch->router))->tickets_until_us;
-    is_lost |= has_lost_ticket(batch);
+    if (own->had_ticket) {
+        const bool has_lost = has_lost_ticket(batch);
+        own->is_late =
+            has_lost || batch->router->now_us >=
+                            wire_publisher_session(publisher_of(batch->router))->tickets_until_us;
+        is_lost |= has_lost;
+    }
     for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         struct base_bytes rest = base_builder_bytes(&at->messages);
         for (struct wire_published message; !at->is_void && wire_published_next(&rest, &message);) {

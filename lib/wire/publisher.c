@@ -548,7 +548,6 @@ bool wire_publisher_take(struct wire_publisher *publisher, uint32_t node,
     publisher->target = session->node = node;
     session->is_open = true;
     session->is_down = false;
-    session->roll_call = answer->roll_call;
     session->tickets_until_us = base_max(session->tickets_until_us, answer->asked_us + TICKET_US);
     if (answer->spread > session->spread)
         session->spread = answer->spread;

@@ -100,7 +100,6 @@ struct wire_session {
     /* Until then, the sums of topics from `node` have all confirmed subscriptions. */
     uint64_t lease_until_us;
     uint64_t tickets_until_us;          /* The sequencer takes no ticket away before then. */
-    uint64_t roll_call;                 /* As in the message Sequenced. */
     uint64_t caught_up[WIRE_CATCH_UPS]; /* See wire_publisher_catch_up. */
     uint64_t lost_count;                /* Messages that were added as lost, or became so. */
 };

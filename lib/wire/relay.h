@@ -30,8 +30,15 @@ enum wire_item_kind {
     WIRE_TICKET_RETURNED,
     WIRE_LEADER_REPLACED, /* The same. The channel is the u64 id of the node that has led a shard before the publisher. */
     WIRE_COMMITS_APPLIED, /* The same. The text lists commits that owe messages (lib/wire/owed.h). */
-    WIRE_ROLL_CALL_ANSWERED, /* The same. The channel is the u64 id of the call. The text has the u32 shards that the node leads. */
+    WIRE_ROLL_CALL_ANSWERED, /* The same. The channel is the u64 id of the call. The text has a wire_attendance for each replica. */
     WIRE_ITEM_KINDS,
+};
+
+/* A replica's answer to a roll call is its u32 shard, and a u32 hash of the generation to which it is bound. */
+enum wire_attendance {
+    WIRE_ATTENDANCE_SIZE = 8,
+    WIRE_ATTENDS = 1, /* These two bits replace those of the hash. */
+    WIRE_ATTENDS_AS_LEADER = 2,
 };
 
 struct wire_published {

@@ -715,11 +715,18 @@ bool shard_service_may_publish(const struct shard_service *service)
     return service->expiries.last_slot != 0;
 }
 
-bool shard_service_answer_roll_call(const struct shard_service *service)
+bool shard_service_answer_roll_call(const struct shard_service *service,
+                                    const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    if (shard_service_leads(service))
-        shard_witness_report_all(&service->upkeep.witness);
-    return service->leadership.stage == SHARD_ACTS;
+    struct consensus_info info;
+    if (!shard_service_leads(service))
+        return false;
+    shard_witness_report_all(&service->upkeep.witness);
+    shard_group_info(service->group, &info);
+    return service->leadership.stage == SHARD_ACTS &&
+           (info.applied == info.last ||
+            base_hlc_to_ms(service_machine_clock(service)) + SHARD_SERVICE_LAG_MS >=
+                base_hlc_to_ms(service_peek_stamp(service, clocks, now_ms)));
 }
 
 uint32_t shard_service_take_muted(struct shard_service *service)

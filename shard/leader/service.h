@@ -32,6 +32,7 @@ struct shard_service; /* Opaque. */
 struct shard_moves;
 
 enum { SHARD_SERVICE_ROUTES_MAX = 4096 /* Requesters that a group remembers. */ };
+enum { SHARD_SERVICE_LAG_MS = 5000 };
 
 struct shard_service_config {
     struct shard_machine_config machine;
@@ -62,9 +63,10 @@ void shard_service_trim(struct shard_service *service, size_t keep_max);
 
 /* Whether it has proposed entries whose expiries it has not published yet. */
 bool shard_service_may_publish(const struct shard_service *service);
-/* Reports the commits whose senders owe messages. Returns whether the replica leads, and has applied the entries of all
- * its predecessors. */
-bool shard_service_answer_roll_call(const struct shard_service *service);
+/* Reports the commits whose senders owe messages. Returns whether the replica leads, and has applied all entries that
+ * are older than SHARD_SERVICE_LAG_MS, and those of its predecessors. */
+bool shard_service_answer_roll_call(const struct shard_service *service,
+                                    const struct shard_clocks *clocks, uint64_t now_ms);
 /* Returns the muted_events of the writes that the leader has answered or given up since the last call. */
 uint32_t shard_service_take_muted(struct shard_service *service);
 

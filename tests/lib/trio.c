@@ -330,7 +330,8 @@ static void deliver(struct trio *trio, const struct trio_message *message)
         trio->largest = message->size > trio->largest ? message->size : trio->largest;
         trio->sent_to_a_life[envelope.type] += envelope.to_incarnation != 0;
     }
-    if (envelope.type == trio->lost && message->from != 0 && message->to != 0)
+    if (envelope.type == trio->lost && message->from != 0 && message->to != 0 &&
+        (trio->lost_from == 0 || trio->lost_from == message->from))
         return;
     if (message->to == 0 && trio->take != NULL)
         trio->take(trio->take_context, base_bytes_of(message->bytes, message->size));
@@ -618,6 +619,12 @@ const Torc__Wire__Welcome *trio_hello(struct trio *trio, uint32_t node,
 
 void trio_lose(struct trio *trio, enum wire_type type)
 {
+    trio_lose_from(trio, 0 /* all */, type);
+}
+
+void trio_lose_from(struct trio *trio, uint32_t id, enum wire_type type)
+{
+    trio->lost_from = id;
     trio->lost = type;
 }
 

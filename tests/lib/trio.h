@@ -76,6 +76,8 @@ void trio_cut(struct trio *trio, uint32_t from, uint32_t to, bool cut);
 
 /* From now on, loses all messages of this type between nodes. 0: loses none. */
 void trio_lose(struct trio *trio, enum wire_type type);
+/* The same, but only those that this node sends. */
+void trio_lose_from(struct trio *trio, uint32_t id, enum wire_type type);
 
 /* With `holds`, the node's disk stores nothing, and log batches wait: at most TRIO_HELD_MAX.
  * Without it, the disk stores all waiting batches in their order, and works again. */

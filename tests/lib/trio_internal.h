@@ -89,6 +89,7 @@ struct trio {
     Torc__Wire__StatusReply *status;
     Torc__Wire__Welcome *welcome;
     enum wire_type lost;
+    uint32_t lost_from;
     uint64_t sent[UINT8_MAX + 1], sent_to_a_life[UINT8_MAX + 1];
     uint64_t loads, syncs;
     uint32_t load_interval_ms;

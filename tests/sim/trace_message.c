@@ -286,7 +286,7 @@ static void print_items(struct base_bytes items)
         else if (item.kind == WIRE_COMMITS_APPLIED)
             printf(", has applied commits with messages");
         else if (item.kind == WIRE_ROLL_CALL_ANSWERED)
-            printf(", answers the roll call for %zu shards", item.text.size / sizeof(uint32_t));
+            printf(", answers the roll call for %zu shards", item.text.size / WIRE_ATTENDANCE_SIZE);
         else if (item.kind >= WIRE_TICKET_ASKED)
             printf(", %s ticket %llu", item.kind == WIRE_TICKET_ASKED ? "wants" : "returns",
                    (unsigned long long)base_get_le64(item.channel.data));

@@ -1,5 +1,6 @@
 #include "shard/node/pubsub/pubsub.h"
 
+#include "lib/base/hash.h"
 #include "lib/base/mutant.h"
 #include "lib/wire/keyspace.h"
 #include "lib/wire/publisher.h"
@@ -19,7 +20,7 @@ static_assert((int)SHARD_RELAY_LISTENERS_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
 struct voter {
     uint32_t node;
     uint64_t asked_ms; /* The last question that it has confirmed. */
-    bool is_free;
+    bool is_free, is_first;
 };
 
 struct node_pubsub {
@@ -27,8 +28,8 @@ struct node_pubsub {
     struct shard_relay relay;
     uint64_t stop_until_ms; /* BASE_NEVER: the node does not stop. */
 
-    /* The last roll call that it has answered, the mark of that answer, and when it repeats that. */
-    uint64_t roll_call, roll_call_mark, roll_call_at_ms;
+    /* The roll call that it has yet to answer, or 0, and the mark of its last answer. */
+    uint64_t roll_call, roll_call_mark;
 
     /* As a voter: the generation that it has last confirmed, and when that term and all other terms end. */
     struct base_generation followed;
@@ -172,6 +173,7 @@ static void follow(struct node_pubsub *pubsub, struct base_generation generation
     pubsub->followed_until_ms = node->now_ms + TERM_WAIT_MS;
     answer->follows = true;
     answer->is_free = node->now_ms >= pubsub->others_until_ms;
+    answer->is_first = pubsub->others_until_ms == 0;
 }
 
 static void sessions_redirect(const struct node_pubsub *pubsub)
@@ -253,16 +255,17 @@ static void leadership_follow(struct node_pubsub *pubsub)
         state_drop(pubsub);
 }
 
-/* Whether a majority has confirmed a question of this time or later, and is free if that is wanted. */
-static bool has_majority(const struct node_pubsub *pubsub, uint64_t asked_ms, bool wants_free)
+/* Whether a majority has confirmed a question no earlier than `wanted`, and with the flags that it has. */
+static bool has_majority(const struct node_pubsub *pubsub, struct voter wanted)
 {
     const struct consensus_members *members = members_of(pubsub);
     uint32_t present = 0;
     for (uint32_t i = 0; i < members->count; i++) {
         const struct voter *voter = &pubsub->voters[i];
-        present |= (uint32_t)(voter->node == members->list[i].node && voter->asked_ms >= asked_ms &&
-                              (voter->is_free || !wants_free))
-                   << i;
+        present |=
+            (uint32_t)(voter->node == members->list[i].node && voter->asked_ms >= wanted.asked_ms &&
+                       voter->is_free >= wanted.is_free && voter->is_first >= wanted.is_first)
+            << i;
     }
     return consensus_members_have_quorum(members, present);
 }
@@ -289,16 +292,18 @@ static void confirmed_receive(struct node_pubsub *pubsub, uint32_t from,
     const struct consensus_members *members = members_of(pubsub);
     for (uint32_t i = 0; answer->follows && i < members->count; i++) {
         if (members->list[i].node == from && answer->asked_ms >= pubsub->voters[i].asked_ms)
-            pubsub->voters[i] = (struct voter){from, answer->asked_ms, answer->is_free};
+            pubsub->voters[i] =
+                (struct voter){from, answer->asked_ms, answer->is_free, answer->is_first};
     }
     bool was_confirmed = pubsub->confirmed_ms != 0;
-    if (answer->asked_ms > pubsub->confirmed_ms && has_majority(pubsub, answer->asked_ms, false))
+    if (answer->asked_ms > pubsub->confirmed_ms &&
+        has_majority(pubsub, (struct voter){.asked_ms = answer->asked_ms}))
         pubsub->confirmed_ms = answer->asked_ms;
     if (pubsub->confirmed_ms == 0)
         return;
     if (!was_confirmed)
         pubsub->ask_at_ms = 0;
-    if (pubsub->free_ms == BASE_NEVER && has_majority(pubsub, 1, true)) {
+    if (pubsub->free_ms == BASE_NEVER && has_majority(pubsub, (struct voter){.is_free = true})) {
         pubsub->free_ms = now_ms + 1;
         pubsub->ask_at_ms = now_ms + 1;
     }
@@ -310,6 +315,8 @@ static void confirmed_receive(struct node_pubsub *pubsub, uint32_t from,
         begin(pubsub);
     } else if (!pubsub->has_begun && pubsub->confirmed_ms > pubsub->free_ms) {
         state_drop(pubsub);
+        if (!has_majority(pubsub, (struct voter){.is_first = true})) /* Tickets may be lost. */
+            shard_sequencer_doubt(&pubsub->sequencer, now_ms);
         begin(pubsub);
     }
     if (base_generation_equal(pubsub->owner, pubsub->generation))
@@ -381,6 +388,8 @@ static bool peer_receive(struct node_pubsub *pubsub, uint32_t from, const Torc__
         confirm_receive(pubsub, from, body->confirm);
     else if (body->step == TORC__WIRE__RELAY__STEP__CONFIRMED && body->confirm != NULL)
         confirmed_receive(pubsub, from, body->confirm, payload);
+    else if (body->step == TORC__WIRE__RELAY__STEP__CALL)
+        pubsub->roll_call = body->number;
     else
         return false;
     return true;
@@ -451,15 +460,24 @@ static bool may_owe_events(const struct node_pubsub *pubsub)
     return false;
 }
 
-/* A node repeats its answer while the call lasts, since it may have been elected meanwhile. */
-static uint64_t roll_call_due_ms(const struct node_pubsub *pubsub)
+/* A node that nobody hears must not fill its queue with answers. */
+static bool is_called(const struct node_pubsub *pubsub)
 {
-    const struct node_core *node = pubsub->node;
-    const uint64_t id = wire_publisher_session(node->publisher)->roll_call;
-    if (id == 0 || events_of(&node->map) == 0 ||
-        !wire_publisher_is_taken(node->publisher, pubsub->roll_call_mark))
-        return BASE_NEVER;
-    return id != pubsub->roll_call ? 0 : pubsub->roll_call_at_ms;
+    return pubsub->roll_call != 0 &&
+           wire_publisher_is_taken(pubsub->node->publisher, pubsub->roll_call_mark);
+}
+
+static uint32_t attendance_of(const struct node_core *node, const struct node_replica *replica)
+{
+    struct consensus_info info;
+    uint8_t generation[12];
+    shard_group_info(replica->consensus, &info);
+    base_put_le64(generation, info.generation.round);
+    base_put_le32(generation + 8, info.generation.node);
+    const bool leads =
+        shard_service_answer_roll_call(replica->service, &node->clocks, node->now_ms);
+    return (uint32_t)base_hash(base_bytes_of(generation, sizeof(generation))) << 2 | WIRE_ATTENDS |
+           (leads ? WIRE_ATTENDS_AS_LEADER : 0);
 }
 
 static void roll_call_answer(struct node_pubsub *pubsub)
@@ -469,12 +487,14 @@ static void roll_call_answer(struct node_pubsub *pubsub)
     uint8_t id[sizeof(uint64_t)];
     for (size_t i = 0; i < node->replica_count; i++) {
         const struct node_replica *replica = node->replicas[i];
-        if (replica->service != NULL && shard_service_answer_roll_call(replica->service))
-            base_put_le32(base_builder_grow(&groups, sizeof(uint32_t)), replica->group);
+        if (replica->service == NULL || replica->consensus == NULL)
+            continue;
+        uint8_t *at = base_builder_grow(&groups, WIRE_ATTENDANCE_SIZE);
+        base_put_le32(at, replica->group);
+        base_put_le32(at + 4, attendance_of(node, replica));
     }
-    pubsub->roll_call = wire_publisher_session(node->publisher)->roll_call;
-    pubsub->roll_call_at_ms = node->now_ms + WIRE_RELAY_RENEW_MS;
     base_put_le64(id, pubsub->roll_call);
+    pubsub->roll_call = 0;
     pubsub->roll_call_mark = wire_publisher_add(
         node->publisher, (struct wire_published){.kind = WIRE_ROLL_CALL_ANSWERED,
                                                  .channel = base_bytes_of(id, sizeof(id)),
@@ -493,7 +513,7 @@ static void publisher_turn(struct node_pubsub *pubsub)
     const uint32_t events = events_of(&node->map);
     if (events != 0)
         muted_writes_note(pubsub);
-    if (roll_call_due_ms(pubsub) <= node->now_ms)
+    if (is_called(pubsub))
         roll_call_answer(pubsub);
     wire_publisher_bind(node->publisher, events,
                         events != 0 && (may_owe_events(pubsub) ||
@@ -532,6 +552,8 @@ uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
     }
     if (!node_serves(node))
         return BASE_NEVER;
+    /* A request's deadline is at most request_time_max_ms away. The clocks may differ in their rates. */
+    pubsub->sequencer.late_ms = node->config.request_time_max_ms * 11 / 10 + SHARD_SERVICE_LAG_MS;
     leadership_follow(pubsub);
     leadership_pass_on(pubsub);
     if (pubsub->map_version != node->map.version && pubsub->owner.node == node->config.id)
@@ -543,7 +565,8 @@ uint64_t node_pubsub_turn(struct node_pubsub *pubsub)
         shard_sequencer_turn(&pubsub->sequencer, node->now_ms);
     if (is_sequencer(pubsub))
         at_ms = base_earlier(at_ms, pubsub->sequencer.due_ms);
-    at_ms = base_earlier(at_ms, roll_call_due_ms(pubsub));
+    if (is_called(pubsub))
+        at_ms = 0;
     uint64_t publisher_us = wire_publisher_wake_at_us(node->publisher);
     if (publisher_us != BASE_NEVER)
         at_ms = base_earlier(at_ms, (publisher_us + 999) / 1000);

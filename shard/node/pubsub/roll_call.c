@@ -1,42 +1,80 @@
 /*
- * shard/node/pubsub/roll_call -- finds out whether all losses of keyspace notifications are in the stream
+ * shard/node/pubsub/roll_call -- finds out whether all losses that only the nodes know of are in the stream
  * (docs/understand/pubsub.md#roll-calls).
  *
  * A node answers behind its reports, in the same queue. So when a call is complete, the stream has the losses of all
- * writes that had replied when the call began.
+ * writes that could be read when the call began.
  */
 #include "shard/node/pubsub/sequencer.h"
 
 #include "lib/base/deadline.h"
+#include "lib/base/minmax.h"
 #include "lib/base/mutant.h"
 #include "lib/wire/publisher.h"
 
 enum {
     INTERVAL_MS = 1000,
+    REPEAT_MS = 250,                          /* A node may have been elected since its answer. */
     LIMIT_MS = WIRE_SESSION_SILENT_MS + 1000, /* The session of a silent node ends first. */
 };
 
+void shard_sequencer_doubt(struct shard_sequencer *sequencer, uint64_t now_ms)
+{
+    sequencer->doubt_until_ms = now_ms + sequencer->late_ms + 1;
+    sequencer->call.may_end_doubt = false;
+}
+
+static bool is_needed(const struct shard_sequencer *sequencer)
+{
+    return sequencer->keyspace_events != 0 || sequencer->doubt_until_ms != 0;
+}
+
+/* ---- Answers ---- */
+
 void shard_roll_call_take(struct shard_sequencer *sequencer, struct shard_session *session,
-                          uint64_t id, struct base_bytes groups)
+                          uint64_t id, struct base_bytes attendances)
 {
     const struct cluster_map *map = sequencer->map;
     if (id == 0 || id != sequencer->call.id || session->state.node == 0 ||
         shard_absence_find(sequencer, session->state.node) != NULL)
         return;
     session->answered_call = id;
-    for (size_t at = 0; at + sizeof(uint32_t) <= groups.size; at += sizeof(uint32_t)) {
+    for (size_t at = 0; at + WIRE_ATTENDANCE_SIZE <= attendances.size; at += WIRE_ATTENDANCE_SIZE) {
         const struct cluster_map_group *group =
-            cluster_map_find_group(map, base_get_le32(groups.data + at));
-        if (group != NULL)
-            sequencer->call.led[group - map->groups] = group->id;
+            cluster_map_find_group(map, base_get_le32(attendances.data + at));
+        for (size_t k = 0; group != NULL && k < group->replica_count; k++) {
+            if (group->replicas[k].node == session->state.node)
+                sequencer->call.answers[group - map->groups][k] =
+                    base_get_le32(attendances.data + at + 4);
+        }
     }
 }
 
-/* A shard with fewer than three replicas has no leader during a planned stop, which must close nobody. */
+void shard_roll_call_forget(struct shard_sequencer *sequencer)
+{
+    memset(sequencer->call.answers, 0,
+           sequencer->map->group_count * sizeof(sequencer->call.answers[0]));
+}
+
+/* A leader may not know that it is deposed. But while a majority is bound to it, there is no later one. */
+static bool has_leader_answered(const uint32_t *answers, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        size_t bound_count = 0;
+        for (size_t k = 0; k < count; k++)
+            bound_count += (answers[k] | WIRE_ATTENDS_AS_LEADER) == answers[i];
+        if (2 * bound_count > count)
+            return true;
+    }
+    return false;
+}
+
+/* A shard with fewer than three replicas has no leader during a planned stop, which must close nobody. Only a failure
+ * causes a doubt, so then a silent node has no excuse. */
 static bool is_accounted_for(struct shard_sequencer *sequencer,
                              const struct cluster_map_group *group, uint32_t node)
 {
-    const bool may_sign_off = group->replica_count < 3;
+    const bool may_sign_off = group->replica_count < 3 && sequencer->doubt_until_ms == 0;
     for (size_t i = 0; i < sequencer->count; i++) {
         const struct shard_session *session = &sequencer->sessions[i];
         if (session->state.node == node && (session->answered_call == sequencer->call.id ||
@@ -47,72 +85,107 @@ static bool is_accounted_for(struct shard_sequencer *sequencer,
     return may_sign_off && absence != NULL && absence->excused_incarnation != 0;
 }
 
+enum outcome { INCOMPLETE, COMPLETE, COMPLETE_WITH_ALL_LEADERS };
+
 /* A node that does not answer may be dead or cut off. That matters only if it may lead a shard. */
-static bool is_complete(struct shard_sequencer *sequencer)
+static enum outcome outcome_of(struct shard_sequencer *sequencer)
 {
-    if (sequencer->keyspace_events == 0 || TORC_MUTANT(ROLL_CALL_SKIPPED))
-        return true;
+    if (!is_needed(sequencer) || TORC_MUTANT(ROLL_CALL_SKIPPED))
+        return COMPLETE;
     for (size_t i = 0; i < sequencer->count; i++) {
         const struct shard_session *session = &sequencer->sessions[i];
         if (session->state.node != 0 && session->state.is_bound &&
             session->answered_call != sequencer->call.id)
-            return false;
+            return INCOMPLETE;
     }
+    enum outcome outcome = COMPLETE_WITH_ALL_LEADERS;
     for (size_t i = 0; i < sequencer->map->group_count; i++) {
         const struct cluster_map_group *group = &sequencer->map->groups[i];
-        if (group->id == CLUSTER_PLACEMENT_GROUP || sequencer->call.led[i] == group->id)
+        if (group->id == CLUSTER_PLACEMENT_GROUP ||
+            has_leader_answered(sequencer->call.answers[i], group->replica_count))
             continue;
+        outcome = COMPLETE;
         for (size_t k = 0; k < group->replica_count; k++) {
             if (!is_accounted_for(sequencer, group, group->replicas[k].node))
-                return false;
+                return INCOMPLETE;
         }
     }
-    return true;
+    return outcome;
+}
+
+/* ---- Calls ---- */
+
+/* In doubt, any subscriber may have missed a message. Otherwise only those of notifications wait for a call. */
+static uint64_t wanted_us(const struct shard_sequencer *sequencer,
+                          const struct shard_session *session)
+{
+    return base_max(session->roll_call.wanted_us,
+                    sequencer->doubt_until_ms != 0 ? session->tickets.wanted_us : 0);
 }
 
 static void call_begin(struct shard_sequencer *sequencer, uint64_t now_ms)
 {
     struct shard_roll_call *call = &sequencer->call;
     call->id = base_prng_next(&sequencer->prng) | 1;
-    call->began_ms = now_ms;
-    memset(call->led, 0, sizeof(call->led));
-    for (size_t i = 0; i < sequencer->count; i++) {
-        struct shard_session *session = &sequencer->sessions[i];
-        session->roll_call.begun_us = session->roll_call.wanted_us;
-        session->has_news |= session->state.node != 0 && sequencer->keyspace_events != 0;
-    }
+    call->began_ms = call->repeat_at_ms = now_ms;
+    call->may_end_doubt = sequencer->doubt_until_ms != 0 && now_ms >= sequencer->doubt_until_ms;
+    shard_roll_call_forget(sequencer);
+    for (size_t i = 0; i < sequencer->count; i++)
+        sequencer->sessions[i].roll_call.begun_us = wanted_us(sequencer, &sequencer->sessions[i]);
 }
 
+/* A shard without a leader may still have the late commit in a log, so the doubt lasts until it has one. */
 static void call_end_if_complete(struct shard_sequencer *sequencer)
 {
-    if (sequencer->call.id == 0 || !is_complete(sequencer))
+    const enum outcome outcome = sequencer->call.id != 0 ? outcome_of(sequencer) : INCOMPLETE;
+    if (outcome == INCOMPLETE)
         return;
+    const bool ends_doubt = sequencer->call.may_end_doubt && outcome == COMPLETE_WITH_ALL_LEADERS;
+    if (ends_doubt)
+        sequencer->doubt_until_ms = 0;
     sequencer->call.id = 0;
     for (size_t i = 0; i < sequencer->count; i++) {
         struct shard_session *session = &sequencer->sessions[i];
-        session->has_news |= session->roll_call.served_us != session->roll_call.begun_us;
+        session->has_news |=
+            ends_doubt || session->roll_call.served_us != session->roll_call.begun_us;
         session->roll_call.served_us = session->roll_call.begun_us;
     }
+}
+
+static void call_send(struct shard_sequencer *sequencer, uint64_t now_ms)
+{
+    Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
+    body.step = TORC__WIRE__RELAY__STEP__CALL;
+    body.number = sequencer->call.id;
+    sequencer->call.repeat_at_ms = now_ms + REPEAT_MS;
+    for (size_t i = 0; i < sequencer->map->node_count; i++)
+        sequencer->send(sequencer->context,
+                        (struct shard_publisher_address){.node = sequencer->map->nodes[i].id},
+                        &body, base_bytes_of(NULL, 0));
 }
 
 uint64_t shard_roll_call_turn(struct shard_sequencer *sequencer, uint64_t now_ms)
 {
     struct shard_roll_call *call = &sequencer->call;
     call_end_if_complete(sequencer);
-    bool is_due = sequencer->keyspace_events != 0 && now_ms >= call->began_ms + INTERVAL_MS;
+    bool is_due = is_needed(sequencer) && now_ms >= call->began_ms + INTERVAL_MS;
     for (size_t i = 0; i < sequencer->count; i++)
-        is_due |=
-            sequencer->sessions[i].roll_call.wanted_us > sequencer->sessions[i].roll_call.served_us;
+        is_due |= wanted_us(sequencer, &sequencer->sessions[i]) >
+                  sequencer->sessions[i].roll_call.served_us;
     if (call->id == 0 && is_due) {
         call_begin(sequencer, now_ms);
         call_end_if_complete(sequencer);
     }
-    if (call->id != 0 && now_ms >= call->began_ms + LIMIT_MS) {
-        const struct wire_published loss = wire_lost_events();
+    if (call->id == 0)
+        return is_needed(sequencer) ? call->began_ms + INTERVAL_MS : BASE_NEVER;
+    if (now_ms >= call->repeat_at_ms)
+        call_send(sequencer, now_ms);
+    if (now_ms >= call->began_ms + LIMIT_MS) {
+        const struct wire_published loss = sequencer->doubt_until_ms != 0
+                                               ? (struct wire_published){.kind = WIRE_LOST_ALL}
+                                               : wire_lost_events();
         wire_published_append(&sequencer->stream, &loss);
         call->began_ms = now_ms;
     }
-    return sequencer->keyspace_events == 0
-               ? BASE_NEVER
-               : call->began_ms + (call->id != 0 ? LIMIT_MS : INTERVAL_MS);
+    return base_earlier(call->repeat_at_ms, call->began_ms + LIMIT_MS);
 }

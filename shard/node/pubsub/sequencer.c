@@ -22,7 +22,7 @@ void shard_sequencer_clear(struct shard_sequencer *sequencer)
     sequencer->stream.allocator = sequencer->tickets.granted.allocator = allocator;
     shard_tickets_fini(&sequencer->tickets);
     base_builder_fini(&sequencer->stream);
-    sequencer->call.id = 0;
+    sequencer->call.id = sequencer->doubt_until_ms = 0;
     sequencer->due_ms = BASE_NEVER;
 }
 
@@ -56,7 +56,8 @@ void shard_sequencer_redirect(const struct shard_sequencer *sequencer,
 /* ---- Sessions ---- */
 
 /* Moves the last session into its place. Only routers publish anything but keyspace notifications. */
-static void session_end(struct shard_sequencer *sequencer, struct shard_session *session)
+static void session_end(struct shard_sequencer *sequencer, struct shard_session *session,
+                        uint64_t now_ms)
 {
     const struct wire_published loss = session->state.is_router
                                            ? (struct wire_published){.kind = WIRE_LOST_ALL}
@@ -65,6 +66,8 @@ static void session_end(struct shard_sequencer *sequencer, struct shard_session 
                 session->state.is_bound;
     if (owes && !TORC_MUTANT(TICKET_LOSS_UNTOLD))
         wire_published_append(&sequencer->stream, &loss);
+    if (owes && session->state.is_router)
+        shard_sequencer_doubt(sequencer, now_ms);
     const struct shard_session ended = *session;
     *session = sequencer->sessions[--sequencer->count];
     shard_absence_begin(sequencer, &ended);
@@ -92,7 +95,7 @@ static uint64_t sessions_expire(struct shard_sequencer *sequencer, uint64_t now_
         if (end_ms <= now_ms ||
             (session->state.receives &&
              stream_end(sequencer) - session->state.confirmed > SHARD_RELAY_UNREAD_MAX))
-            session_end(sequencer, session);
+            session_end(sequencer, session, now_ms);
         else
             at_ms = base_earlier(at_ms, end_ms);
     }
@@ -131,7 +134,7 @@ static struct shard_session *session_find(const struct shard_sequencer *sequence
 
 /* Finds or begins the session of a SUBMIT. NULL: it has ended, or there is no room. */
 static struct shard_session *session_of(struct shard_sequencer *sequencer,
-                                        const Torc__Wire__Relay *body)
+                                        const Torc__Wire__Relay *body, uint64_t now_ms)
 {
     const Torc__Wire__Submit *submit = body->submit;
     struct shard_session *session =
@@ -142,7 +145,7 @@ static struct shard_session *session_of(struct shard_sequencer *sequencer,
                    ? session
                    : NULL;
     if (session != NULL)
-        session_end(sequencer, session);
+        session_end(sequencer, session, now_ms);
     return submit->session == 0 ? session_begin(sequencer, body) : NULL;
 }
 
@@ -292,7 +295,7 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
     if (sequencer->due_ms != 0 && sequencer->due_ms <= now_ms)
         (void)sessions_expire(sequencer, now_ms);
     sequencer->due_ms = 0;
-    struct shard_session *session = session_of(sequencer, body);
+    struct shard_session *session = session_of(sequencer, body, now_ms);
     if (session == NULL && submit->session != 0) {
         Torc__Wire__Sequenced ended = answer_to(submit->attempt, submit->asked_us);
         answer_send(sequencer, from, &ended, base_bytes_of(NULL, 0));
@@ -303,6 +306,8 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
     session->state.asked_us = submit->asked_us;
     session->state.receives &= submit->receives;
     session->state.is_bound = submit->is_bound;
+    if (submit->doubted > session->state.doubted && session->state.is_router)
+        shard_sequencer_doubt(sequencer, now_ms);
     session->state.doubted = submit->doubted;
     session->state.node = from.node;
     session->roll_call.wanted_us = submit->roll_call_us;
@@ -316,13 +321,13 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
         return;
     if (is_busy(sequencer,
                 now_ms)) { /* A roll call must not give up on a node that is kept waiting. */
-        if (session->state.is_bound && session->answered_call != sequencer->call.id)
+        if (session->state.node != 0 && session->answered_call != sequencer->call.id)
             sequencer->call.began_ms = now_ms;
         return;
     }
     session->state.number++;
     if (!batch_take(sequencer, session, batch, now_ms))
-        session_end(sequencer, session);
+        session_end(sequencer, session, now_ms);
 }
 
 /* ---- The turn ---- */
@@ -377,9 +382,10 @@ static void session_answer(struct shard_sequencer *sequencer, struct shard_sessi
     answer.after = session->sent - session->state.origin;
     answer.position = session->seen - session->state.origin;
     answer.spread = session->state.spread;
-    answer.roll_call = session->state.node != 0 ? sequencer->call.id : 0;
     answer.roll_call_us = session->roll_call.served_us;
     answer.tickets_us = session->tickets.served_us;
+    if (sequencer->doubt_until_ms != 0)
+        answer.tickets_us = base_earlier(answer.tickets_us, answer.roll_call_us);
     if (listener != NULL && listener->lease_until_ms > session->heard_ms)
         answer.lease_ms = (uint32_t)(listener->lease_until_ms - session->heard_ms);
     for (size_t i = 0; i < sequencer->tickets.count; i++) {

@@ -11,6 +11,7 @@
  *      So does a commit that a node has applied, if its ticket may have ended without its messages.
  *   3. While keyspace notifications are on, each node with keys has a session that knows the setting, or an absence.
  *   4. A router is told that its subscription is known only when each router with a lease has it in its sums.
+ *   5. The sequencer is in doubt for as long as a router's commit may take effect without a ticket.
  */
 #ifndef TORC_SHARD_NODE_PUBSUB_SEQUENCER_H
 #define TORC_SHARD_NODE_PUBSUB_SEQUENCER_H
@@ -53,9 +54,10 @@ struct shard_session {
 
 struct shard_roll_call {
     uint64_t id; /* 0: none is under way. */
-    uint64_t began_ms;
-    /* The ids of the shards whose leaders have answered, at their places in the map. The map may change meanwhile. */
-    uint32_t led[CLUSTER_GROUPS_MAX];
+    uint64_t began_ms, repeat_at_ms;
+    bool may_end_doubt;
+    /* The answers (enum wire_attendance), at the places of the replicas in the map. 0: there is none. */
+    uint32_t answers[CLUSTER_GROUPS_MAX][CLUSTER_REPLICAS_MAX];
 };
 
 /* A node that is cut off goes on serving, and may die with the knowledge of what it has lost. So the sequencer reports a
@@ -67,7 +69,7 @@ struct shard_absence {
     uint64_t grace_until_ms; /* No subscriber can have missed an event before then. */
 };
 
-/* The owner sets the first five fields, zeroes the others, and calls shard_sequencer_clear. */
+/* The owner sets the first six fields, zeroes the others, and calls shard_sequencer_clear. */
 struct shard_sequencer {
     struct shard_relay *relay; /* It has the topics of the routers. */
     const struct cluster_map *map;
@@ -75,6 +77,8 @@ struct shard_sequencer {
                  struct base_bytes payload); /* It must copy the payload. */
     void *context;
     struct base_prng prng;
+    uint64_t
+        late_ms; /* So long after a ticket's end, a leader that answers a roll call has applied its commit, or never will. */
 
     struct shard_session *sessions;
     size_t count, capacity;
@@ -82,6 +86,8 @@ struct shard_sequencer {
     struct shard_absence absences[CLUSTER_MAP_NODES_MAX];
     size_t absence_count;
     struct shard_roll_call call; /* The next sequencer begins one of its own. */
+    /* Not 0: it is *in doubt*, since a late commit is possible. A roll call from this time on can end that. */
+    uint64_t doubt_until_ms;
     struct shard_tickets tickets;
     struct base_builder stream;
     uint64_t first;  /* The position of the stream's first byte. */
@@ -121,9 +127,13 @@ void shard_absence_end(struct shard_sequencer *sequencer, const struct shard_ses
 
 /* ---- roll_call.c ---- */
 
+/* A router's commit may take effect although nobody will publish its messages. */
+void shard_sequencer_doubt(struct shard_sequencer *sequencer, uint64_t now_ms);
 /* Takes a WIRE_ROLL_CALL_ANSWERED. */
 void shard_roll_call_take(struct shard_sequencer *sequencer, struct shard_session *session,
-                          uint64_t id, struct base_bytes groups);
+                          uint64_t id, struct base_bytes attendances);
+/* Call it when the map has changed. The nodes will answer again. */
+void shard_roll_call_forget(struct shard_sequencer *sequencer);
 /* Begins and ends calls, and reports a loss if one takes too long. Returns when its next turn is due. */
 uint64_t shard_roll_call_turn(struct shard_sequencer *sequencer, uint64_t now_ms);
 

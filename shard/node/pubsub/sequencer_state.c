@@ -4,6 +4,7 @@
 #include "shard/node/pubsub/sequencer.h"
 
 #include "lib/base/deadline.h"
+#include "lib/base/minmax.h"
 
 void shard_sequencer_send_state(struct shard_sequencer *sequencer, uint32_t node,
                                 Torc__Wire__Confirm confirm, uint64_t now_ms)
@@ -46,6 +47,8 @@ void shard_sequencer_send_state(struct shard_sequencer *sequencer, uint32_t node
     }
     state.absences = pointers;
     state.keyspace_events = sequencer->keyspace_events;
+    if (sequencer->doubt_until_ms != 0)
+        state.doubt_ms = base_max(sequencer->doubt_until_ms, now_ms + 1) - now_ms;
     state.first = sequencer->first;
     confirm.state = &state;
     body.step = TORC__WIRE__RELAY__STEP__CONFIRMED;
@@ -95,6 +98,8 @@ bool shard_sequencer_take_state(struct shard_sequencer *sequencer,
             given->node, given->excused_incarnation, now_ms + given->grace_ms};
     }
     sequencer->keyspace_events = state->keyspace_events;
+    if (state->doubt_ms != 0)
+        sequencer->doubt_until_ms = now_ms + base_min(state->doubt_ms, UINT32_MAX);
     base_builder_append(&sequencer->stream, stream);
     sequencer->first = state->first;
     shard_sequencer_turn(sequencer, now_ms);

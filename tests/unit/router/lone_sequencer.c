@@ -13,8 +13,10 @@ static void send_by_relay(void *context, struct shard_publisher_address to,
 
 void lone_sequencer_init(struct lone_sequencer *node, uint32_t incarnation)
 {
+    static const struct cluster_map no_shards;
     shard_relay_init(&node->relay, 0 /* seed */, incarnation);
     node->sequencer = (struct shard_sequencer){.relay = &node->relay,
+                                               .map = &no_shards,
                                                .send = send_by_relay,
                                                .context = &node->relay,
                                                .prng = base_prng_seeded(incarnation)};

@@ -49,6 +49,13 @@ static void reconnect(uint32_t closed)
     cr_assert_not(listener->is_closed[closed + 1]);
 }
 
+static void router_dies_during_commit(void)
+{
+    commit_begin(SET_AND_PUBLISH);
+    writer->is_stopped = true;
+    reconnect(0);
+}
+
 static void commit_end(void)
 {
     logs_stall(false);
@@ -58,9 +65,7 @@ static void commit_end(void)
 
 Test(shard_witness, a_commit_that_outlives_its_router_closes_the_subscribers_again)
 {
-    commit_begin(SET_AND_PUBLISH);
-    writer->is_stopped = true;
-    reconnect(0);
+    router_dies_during_commit();
     commit_end();
     cr_assert(listener->is_closed[1]);
 }
@@ -75,13 +80,112 @@ Test(shard_witness, so_does_one_that_its_router_has_given_up)
     cr_assert(listener->is_closed[1]);
 }
 
+/* It goes on leading, but the sequencer gets no report and no answer from it. */
+static void leader_mute(void)
+{
+    leader = trio_leader(two_trio, trio_group_of(two_trio, "k"));
+    cr_assert_neq(leader, trio_leader(two_trio, 0));
+    trio_lose_from(two_trio, leader, WIRE_TYPE_RELAY);
+}
+
+static void expect_closing_without_report(uint32_t client)
+{
+    leader_mute();
+    cr_assert_not(listener->is_closed[client]);
+    two_run(6100);
+    cr_assert(listener->is_closed[client]);
+}
+
+Test(shard_witness, a_leader_that_is_not_heard_closes_the_subscribers)
+{
+    router_dies_during_commit();
+    leader_mute();
+    commit_end();
+    cr_assert_not(listener->is_closed[1]);
+    two_run(6000);
+    cr_assert(listener->is_closed[1]);
+}
+
+Test(shard_witness, a_subscriber_cannot_leave_before_the_report)
+{
+    router_dies_during_commit();
+    trio_lose(two_trio, WIRE_TYPE_RELAY);
+    commit_end();
+    two_send(listener, 1, "PUNSUBSCRIBE");
+    two_run(200);
+    trio_lose(two_trio, 0 /* nothing */);
+    two_run(1000);
+    cr_assert(listener->is_closed[1]);
+    cr_assert_null(strstr(listener->outputs[1], "punsubscribe"));
+}
+
+Test(shard_witness, a_commit_that_was_given_up_causes_a_doubt_too)
+{
+    commit_begin(SET_AND_PUBLISH);
+    writer->loses_answers = true;
+    reconnect(0);
+    commit_end();
+    cr_assert(strstr(two_ask(listener, 2, "SUBSCRIBE other"), "subscribe"));
+    expect_closing_without_report(2);
+}
+
+Test(shard_witness, the_doubt_passes_to_the_next_sequencer)
+{
+    router_dies_during_commit();
+    commit_end();
+    cr_assert(strstr(two_ask(listener, 2, "SUBSCRIBE other"), "subscribe"));
+    cr_assert(strstr(two_ask(listener, 3, "SUBSCRIBE other"), "subscribe"));
+    trio_txn_lead(two_trio, 0, leader % 3 + 1);
+    two_run(6000);
+    cr_assert(strstr(two_ask(listener, 3, "UNSUBSCRIBE"), "unsubscribe"));
+    expect_closing_without_report(2);
+}
+
+Test(shard_witness, a_sequencer_without_its_predecessors_tickets_is_in_doubt)
+{
+    const uint32_t sequencer = trio_leader(two_trio, 0);
+    trio_kill(two_trio, sequencer);
+    two_run(6000);
+    trio_start(two_trio, sequencer);
+    two_run(3000);
+    trio_txn_lead(two_trio, trio_group_of(two_trio, "k"), sequencer);
+    cr_assert(strstr(two_ask(listener, 1, "SUBSCRIBE other"), "subscribe"));
+    expect_closing_without_report(1);
+}
+
+Test(shard_witness, without_a_doubt_a_leader_that_is_not_heard_closes_nobody)
+{
+    leader_mute();
+    two_run(10000);
+    cr_assert(strstr(two_ask(listener, 0, "PUNSUBSCRIBE"), "punsubscribe"));
+}
+
+enum { DOUBT_MS = 75000 }; /* With the preset request_time_max_ms. */
+
+Test(shard_witness, the_doubt_ends_after_the_deadlines)
+{
+    router_dies_during_commit();
+    commit_end();
+    cr_assert(strstr(two_ask(listener, 2, "SUBSCRIBE other"), "subscribe"));
+    two_run(DOUBT_MS);
+    leader_mute();
+    two_run(10000);
+    cr_assert(strstr(two_ask(listener, 2, "UNSUBSCRIBE"), "unsubscribe"));
+}
+
+Test(shard_witness, but_not_while_the_commit_waits_in_a_log)
+{
+    router_dies_during_commit();
+    two_run(DOUBT_MS);
+    expect_closing_without_report(1);
+    logs_stall(false);
+}
+
 /* Both other nodes die before the sequencer hears them. They have applied the commit. */
 Test(shard_witness, the_report_outlives_a_crash_of_the_majority)
 {
     const uint32_t sequencer = trio_leader(two_trio, 0);
-    commit_begin(SET_AND_PUBLISH);
-    writer->is_stopped = true;
-    reconnect(0);
+    router_dies_during_commit();
     trio_lose(two_trio, WIRE_TYPE_RELAY);
     commit_end();
     cr_assert_not(listener->is_closed[1]);

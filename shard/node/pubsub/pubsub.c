@@ -475,6 +475,7 @@ static uint32_t attendance_of(const struct node_core *node, const struct node_re
     base_put_le64(generation, info.generation.round);
     base_put_le32(generation + 8, info.generation.node);
     const bool leads =
+        replica->service != NULL &&
         shard_service_answer_roll_call(replica->service, &node->clocks, node->now_ms);
     return (uint32_t)base_hash(base_bytes_of(generation, sizeof(generation))) << 2 | WIRE_ATTENDS |
            (leads ? WIRE_ATTENDS_AS_LEADER : 0);
@@ -487,7 +488,7 @@ static void roll_call_answer(struct node_pubsub *pubsub)
     uint8_t id[sizeof(uint64_t)];
     for (size_t i = 0; i < node->replica_count; i++) {
         const struct node_replica *replica = node->replicas[i];
-        if (replica->service == NULL || replica->consensus == NULL)
+        if (replica->consensus == NULL)
             continue;
         uint8_t *at = base_builder_grow(&groups, WIRE_ATTENDANCE_SIZE);
         base_put_le32(at, replica->group);

@@ -56,25 +56,26 @@ void shard_roll_call_forget(struct shard_sequencer *sequencer)
            sequencer->map->group_count * sizeof(sequencer->call.answers[0]));
 }
 
-/* A leader may not know that it is deposed. But while a majority is bound to it, there is no later one. */
-static bool has_leader_answered(const uint32_t *answers, size_t count)
+/* A leader may not know that it is deposed. But while a majority of the voters is bound to it, there is no later one. */
+static bool has_leader_answered(const struct cluster_map_group *group, const uint32_t *answers)
 {
-    for (size_t i = 0; i < count; i++) {
-        size_t bound_count = 0;
-        for (size_t k = 0; k < count; k++)
-            bound_count += (answers[k] | WIRE_ATTENDS_AS_LEADER) == answers[i];
-        if (2 * bound_count > count)
+    for (size_t i = 0; i < group->replica_count; i++) {
+        int balance = 0;
+        for (size_t k = 0; k < group->replica_count; k++) {
+            if (group->replicas[k].voter)
+                balance += (answers[k] | WIRE_ATTENDS_AS_LEADER) == answers[i] ? 1 : -1;
+        }
+        if (balance > 0)
             return true;
     }
     return false;
 }
 
-/* A shard with fewer than three replicas has no leader during a planned stop, which must close nobody. Only a failure
- * causes a doubt, so then a silent node has no excuse. */
+/* A shard with fewer than three replicas has no leader during a planned stop, which must close nobody. */
 static bool is_accounted_for(struct shard_sequencer *sequencer,
                              const struct cluster_map_group *group, uint32_t node)
 {
-    const bool may_sign_off = group->replica_count < 3 && sequencer->doubt_until_ms == 0;
+    const bool may_sign_off = group->replica_count < 3;
     for (size_t i = 0; i < sequencer->count; i++) {
         const struct shard_session *session = &sequencer->sessions[i];
         if (session->state.node == node && (session->answered_call == sequencer->call.id ||
@@ -85,32 +86,30 @@ static bool is_accounted_for(struct shard_sequencer *sequencer,
     return may_sign_off && absence != NULL && absence->excused_incarnation != 0;
 }
 
-enum outcome { INCOMPLETE, COMPLETE, COMPLETE_WITH_ALL_LEADERS };
-
-/* A node that does not answer may be dead or cut off. That matters only if it may lead a shard. */
-static enum outcome outcome_of(struct shard_sequencer *sequencer)
+/* A node that does not answer may be dead or cut off. That matters only if it may lead a shard. In doubt, only the leader's
+ * answer will do, since nobody else reports late commits. */
+static bool is_complete(struct shard_sequencer *sequencer)
 {
     if (!is_needed(sequencer) || TORC_MUTANT(ROLL_CALL_SKIPPED))
-        return COMPLETE;
+        return true;
     for (size_t i = 0; i < sequencer->count; i++) {
         const struct shard_session *session = &sequencer->sessions[i];
         if (session->state.node != 0 && session->state.is_bound &&
             session->answered_call != sequencer->call.id)
-            return INCOMPLETE;
+            return false;
     }
-    enum outcome outcome = COMPLETE_WITH_ALL_LEADERS;
     for (size_t i = 0; i < sequencer->map->group_count; i++) {
         const struct cluster_map_group *group = &sequencer->map->groups[i];
         if (group->id == CLUSTER_PLACEMENT_GROUP ||
-            has_leader_answered(sequencer->call.answers[i], group->replica_count))
+            has_leader_answered(group, sequencer->call.answers[i]))
             continue;
-        outcome = COMPLETE;
         for (size_t k = 0; k < group->replica_count; k++) {
-            if (!is_accounted_for(sequencer, group, group->replicas[k].node))
-                return INCOMPLETE;
+            if (sequencer->doubt_until_ms != 0 ||
+                !is_accounted_for(sequencer, group, group->replicas[k].node))
+                return false;
         }
     }
-    return outcome;
+    return true;
 }
 
 /* ---- Calls ---- */
@@ -134,13 +133,11 @@ static void call_begin(struct shard_sequencer *sequencer, uint64_t now_ms)
         sequencer->sessions[i].roll_call.begun_us = wanted_us(sequencer, &sequencer->sessions[i]);
 }
 
-/* A shard without a leader may still have the late commit in a log, so the doubt lasts until it has one. */
 static void call_end_if_complete(struct shard_sequencer *sequencer)
 {
-    const enum outcome outcome = sequencer->call.id != 0 ? outcome_of(sequencer) : INCOMPLETE;
-    if (outcome == INCOMPLETE)
+    if (sequencer->call.id == 0 || !is_complete(sequencer))
         return;
-    const bool ends_doubt = sequencer->call.may_end_doubt && outcome == COMPLETE_WITH_ALL_LEADERS;
+    const bool ends_doubt = sequencer->call.may_end_doubt;
     if (ends_doubt)
         sequencer->doubt_until_ms = 0;
     sequencer->call.id = 0;

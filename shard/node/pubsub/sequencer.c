@@ -66,7 +66,7 @@ static void session_end(struct shard_sequencer *sequencer, struct shard_session 
                 session->state.is_bound;
     if (owes && !TORC_MUTANT(TICKET_LOSS_UNTOLD))
         wire_published_append(&sequencer->stream, &loss);
-    if (owes && session->state.is_router)
+    if (owes && session->state.node == 0)
         shard_sequencer_doubt(sequencer, now_ms);
     const struct shard_session ended = *session;
     *session = sequencer->sessions[--sequencer->count];
@@ -303,11 +303,12 @@ void shard_sequencer_submit(struct shard_sequencer *sequencer, struct shard_publ
     if (session == NULL || submit->asked_us <= session->state.asked_us)
         return;
     position_take(sequencer, session, submit, now_ms);
+    /* A first SUBMIT names only commits of earlier sessions, whose ends have caused a doubt. */
+    if (submit->doubted > session->state.doubted && session->state.asked_us != 0)
+        shard_sequencer_doubt(sequencer, now_ms);
     session->state.asked_us = submit->asked_us;
     session->state.receives &= submit->receives;
     session->state.is_bound = submit->is_bound;
-    if (submit->doubted > session->state.doubted && session->state.is_router)
-        shard_sequencer_doubt(sequencer, now_ms);
     session->state.doubted = submit->doubted;
     session->state.node = from.node;
     session->roll_call.wanted_us = submit->roll_call_us;

@@ -11,7 +11,7 @@
  *      So does a commit that a node has applied, if its ticket may have ended without its messages.
  *   3. While keyspace notifications are on, each node with keys has a session that knows the setting, or an absence.
  *   4. A router is told that its subscription is known only when each router with a lease has it in its sums.
- *   5. The sequencer is in doubt for as long as a router's commit may take effect without a ticket.
+ *   5. The sequencer is in doubt for as long as a commit may take effect without a ticket.
  */
 #ifndef TORC_SHARD_NODE_PUBSUB_SEQUENCER_H
 #define TORC_SHARD_NODE_PUBSUB_SEQUENCER_H
@@ -127,7 +127,7 @@ void shard_absence_end(struct shard_sequencer *sequencer, const struct shard_ses
 
 /* ---- roll_call.c ---- */
 
-/* A router's commit may take effect although nobody will publish its messages. */
+/* A commit may take effect although nobody will publish its messages. */
 void shard_sequencer_doubt(struct shard_sequencer *sequencer, uint64_t now_ms);
 /* Takes a WIRE_ROLL_CALL_ANSWERED. */
 void shard_roll_call_take(struct shard_sequencer *sequencer, struct shard_session *session,

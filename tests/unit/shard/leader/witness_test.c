@@ -177,7 +177,11 @@ Test(shard_witness, but_not_while_the_commit_waits_in_a_log)
 {
     router_dies_during_commit();
     two_run(DOUBT_MS);
-    expect_closing_without_report(1);
+    cr_assert(strstr(two_ask(listener, 2, "SUBSCRIBE other"), "subscribe"));
+    two_send(listener, 2, "UNSUBSCRIBE");
+    two_run(5100);
+    cr_assert(listener->is_closed[2]);
+    cr_assert_null(strstr(listener->outputs[2], "unsubscribe"));
     logs_stall(false);
 }
 

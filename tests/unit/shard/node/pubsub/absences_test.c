@@ -96,6 +96,40 @@ Test(absences, a_shard_without_a_leader_that_is_heard_is_reported_again_and_agai
     }
 }
 
+/* The shard gets three voters and a learner, which give these answers to a roll call. */
+static bool completes_call(uint32_t first, uint32_t second, uint32_t third, uint32_t learner)
+{
+    const uint32_t answers[] = {first, second, third, learner};
+    shard_sequencer_follow_map(&sequencer, 0 /* events */, now_ms);
+    map.groups[1].replica_count = 4;
+    shard_sequencer_doubt(&sequencer, now_ms);
+    (void)reports_after(1000);
+    for (uint32_t k = 0; k < 4; k++) {
+        uint8_t text[WIRE_ATTENDANCE_SIZE];
+        map.groups[1].replicas[k] = (struct cluster_map_replica){.node = k + 1, .voter = k < 3};
+        base_put_le32(text, map.groups[1].id);
+        base_put_le32(text + 4, answers[k]);
+        shard_roll_call_take(&sequencer, &(struct shard_session){.state.node = k + 1},
+                             sequencer.call.id, base_bytes_of(text, sizeof(text)));
+    }
+    (void)has_reported();
+    return sequencer.call.id == 0;
+}
+
+Test(absences, in_doubt_a_leader_and_a_majority_of_voters_must_answer)
+{
+    enum {
+        FOLLOWS = 4 | WIRE_ATTENDS,
+        LEADS = FOLLOWS | WIRE_ATTENDS_AS_LEADER,
+        LATER = 8 | WIRE_ATTENDS
+    };
+    times_roll_calls = true;
+    cr_assert(completes_call(LEADS, FOLLOWS, 0, 0));
+    cr_assert_not(completes_call(LEADS, 0, 0, FOLLOWS));
+    cr_assert_not(completes_call(LEADS, LATER, LATER, FOLLOWS));
+    cr_assert_not(completes_call(FOLLOWS, FOLLOWS, FOLLOWS, FOLLOWS));
+}
+
 Test(absences, a_planned_stop_of_the_only_replica_is_not_reported)
 {
     times_roll_calls = true;

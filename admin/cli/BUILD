@@ -17,7 +17,6 @@ cc_library(
     visibility = ["//admin:__subpackages__"],
     deps = [
         "//lib/base",
-        "//lib/wire:replies",
         "//lib/wire:troubles",
     ],
 )

@@ -6,7 +6,6 @@
 #include "lib/base/assert.h"
 #include "lib/base/minmax.h"
 #include "lib/base/slice.h"
-#include "lib/wire/replies.h"
 
 enum { CLUSTER_OPTIONS_MAX = 6 }; /* --nodes, --dir, and the four for keys. */
 
@@ -169,22 +168,14 @@ struct admin_text admin_sentence(struct wire_sentence sentence)
     return admin_worded(sentence.text, (struct wire_reason){.code = sentence.code});
 }
 
-struct wire_reason admin_router_reason(const char *error)
+enum wire_trouble admin_reply_advice(enum torc_status status)
 {
-    static const struct wire_sentence endings[] = {
-        {WIRE_ENDING_TRY_AGAIN, WIRE_TROUBLE_TRY_AGAIN},
-        {WIRE_ENDING_SEE_STATUS, WIRE_TROUBLE_SEE_STATUS},
-        {WIRE_ENDING_RAISE_LIMIT, WIRE_TROUBLE_RAISE_LIMIT}};
-    const size_t size = strlen(error);
-    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
-        const size_t at = size - base_min(size, strlen(endings[i].text));
-        if (strcmp(error + at, endings[i].text) == 0)
-            return (struct wire_reason){.code = endings[i].code, .detail_size = (uint32_t)at};
-    }
-    return (struct wire_reason){.detail_size = (uint32_t)size};
+    return status == TORC_TIMEOUT || status == TORC_LOADING ? WIRE_TROUBLE_SEE_STATUS
+           : status == TORC_TOO_LARGE                       ? WIRE_TROUBLE_SEE_LIMITS
+                                                            : WIRE_TROUBLE_NONE;
 }
 
-struct admin_text admin_router_error(const char *error)
+struct admin_text admin_reply_error(enum torc_status status, const char *error)
 {
-    return admin_worded(error, admin_router_reason(error));
+    return admin_text("%s%s", error, admin_trouble(admin_reply_advice(status)).text);
 }

@@ -10,6 +10,7 @@
 #define TORC_ADMIN_CLI_COMMAND_H
 
 #include "admin/cli/text.h"
+#include "lib/base/status.h"
 #include "lib/wire/troubles.h"
 
 /* Returns the command in back quotes. The format has the words after "torc-admin". */
@@ -21,10 +22,10 @@ struct admin_text admin_worded(const char *sentence, struct wire_reason reason);
 /* The same for a code without arguments. */
 struct admin_text admin_trouble(enum wire_trouble trouble);
 struct admin_text admin_sentence(struct wire_sentence sentence);
-/* Decodes the advice with which the error of a router or of libtorc ends. Without any, the whole error is the detail. */
-struct wire_reason admin_router_reason(const char *error);
-/* Returns such an error with the commands of this run. */
-struct admin_text admin_router_error(const char *error);
+/* Returns the code of the advice for a reply of libtorc that has this status. It may be WIRE_TROUBLE_NONE. */
+enum wire_trouble admin_reply_advice(enum torc_status status);
+/* Returns the error of such a reply as it is, and then that advice. */
+struct admin_text admin_reply_error(enum torc_status status, const char *error);
 
 /* Stores an option that names the cluster. Borrows the texts. */
 void admin_cluster_option_add(const char *name, const char *value);

@@ -13,12 +13,22 @@ bool admin_fail_with(struct admin_error *error, unsigned kind, const char *forma
     return false;
 }
 
-void admin_error_copy(struct admin_error *error, const struct admin_error *cause)
+bool admin_fail_because(struct admin_error *error, unsigned kind, const char *context,
+                        const struct admin_error *cause)
 {
-    if (error == NULL)
-        return;
-    *error = *cause;
-    error->kind = 0;
+    struct wire_reason reason = cause->reason;
+    reason.detail_size += reason.code != WIRE_TROUBLE_NONE ? (uint32_t)strlen(context) : 0;
+    admin_fail_with(error, kind, "%s%s", context, cause->text);
+    if (error != NULL)
+        error->reason = reason;
+    return false;
+}
+
+struct admin_error admin_error_of(enum wire_trouble trouble)
+{
+    struct admin_error error = {0};
+    admin_error_advise(&error, trouble);
+    return error;
 }
 
 bool admin_error_advise(struct admin_error *error, enum wire_trouble trouble)

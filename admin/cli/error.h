@@ -33,8 +33,13 @@ static inline struct admin_error *admin_if_first(struct admin_error *error)
     return error != NULL && error->text[0] == '\0' ? error : NULL;
 }
 
-/* Takes the text and its code, but not the kind, since that is of another enum. */
-void admin_error_copy(struct admin_error *error, const struct admin_error *cause);
+/* Takes the text of `cause` after the words `context`, and its code, but not its kind, since that is of another enum.
+ * Returns false. */
+bool admin_fail_because(struct admin_error *error, unsigned kind, const char *context,
+                        const struct admin_error *cause);
+#define ADMIN_FAIL_LIKE(error, cause) admin_fail_because(error, 0, "", cause)
+/* Returns the failure whose whole text is that of a code. */
+struct admin_error admin_error_of(enum wire_trouble trouble);
 
 /* Ends the text with the advice of a code, and returns false. A program that gets the code words the advice anew,
  * since it may run with other options. */

@@ -26,14 +26,14 @@ struct admin_text admin_quoted(struct base_bytes bytes, size_t size_max)
 /* ---- Errors ---- */
 
 const char *admin_program = "torc-admin";
-static struct admin_text said;
+static struct admin_error said;
 
 static void say(const char *format, va_list arguments)
 {
     char *text;
     const int size = vasprintf(&text, format, arguments);
     TORC_ASSERT(size >= 0);
-    said = admin_text("%s", text);
+    ADMIN_FAIL_INTO(&said, "%s", text);
     fflush(stdout);
     fprintf(stderr, "%s%s: %s\n", base_log_journal_prefix(STDERR_FILENO, LOG_ERR), admin_program,
             text);
@@ -43,6 +43,18 @@ static void say(const char *format, va_list arguments)
 const char *admin_said(void)
 {
     return said.text;
+}
+
+const struct admin_error *admin_said_error(void)
+{
+    return &said;
+}
+
+int admin_fail_for(const char *context, const struct admin_error *cause)
+{
+    admin_fail("%s%s", context, cause->text);
+    admin_fail_because(&said, 0 /* kind */, context, cause);
+    return 1;
 }
 
 int admin_fail(const char *format, ...)

@@ -23,6 +23,8 @@ extern const char *admin_program; /* "torc-admin", unless another program sets i
  */
 int admin_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int admin_refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Fails as admin_fail does, with the text of `cause` after the words `context`. */
+int admin_fail_for(const char *context, const struct admin_error *cause);
 /* Prints the same and returns false, for a function that returns whether it has worked. */
 bool admin_fail_false(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Fails in that way with "PATH cannot be VERB" and the text of errno. */
@@ -38,6 +40,8 @@ int admin_level_require(uint32_t level, uint32_t needed, const char *purpose);
 /* Returns the TEXT of the last call of these functions, cut if it was too long, or "" before the
  * first call. */
 const char *admin_said(void);
+/* The same with the code that admin_fail_for has got, for a service that sends its trouble on. */
+const struct admin_error *admin_said_error(void);
 
 /* Return the times of CLOCK_MONOTONIC and of CLOCK_REALTIME. */
 uint64_t admin_now_ms(void);

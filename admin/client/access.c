@@ -195,8 +195,8 @@ struct admin_outcome admin_access_send(const struct cluster_map *map, struct adm
     access_record_init(&record, base_allocator_system());
     do {
         if (!admin_access_read(map, &record)) {
-            outcome = (struct admin_outcome){.status = TORC_TIMEOUT};
-            outcome.why = admin_text("%s", ADMIN_ACCESS_UNREAD);
+            outcome = (struct admin_outcome){TORC_TIMEOUT,
+                                             .why = admin_error_of(WIRE_TROUBLE_ACCESS_UNREAD)};
             break;
         }
         edit.version = record.version;

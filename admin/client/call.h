@@ -13,8 +13,7 @@
 
 enum { ADMIN_STATUS_TIMEOUT_MS = 1000 };
 
-#define ADMIN_NO_MORE_ANSWERS                                                                      \
-    admin_text("the nodes do not answer any more; %s may say more", ADMIN_COMMAND("status")).text
+#define ADMIN_NO_MORE_ANSWERS admin_trouble(WIRE_TROUBLE_NO_MORE_ANSWERS).text
 
 struct admin_caller;
 

@@ -31,16 +31,16 @@ static struct admin_outcome node_ask(struct admin_caller *caller, const char *ad
     const struct admin_question question = {address, node, WIRE_TYPE_PLACE, &place->base,
                                             .timeout_ms = timeout_ms};
     struct admin_outcome outcome = {.status = admin_caller_ask(caller, &question, NULL)};
-    outcome.why = admin_text("%s", admin_caller_failure(caller, outcome.status));
+    ADMIN_FAIL_INTO(&outcome.why, "%s", admin_caller_failure(caller, outcome.status));
     *ret_leader = 0;
     if (outcome.status == TORC_OK) {
         const Torc__Wire__Result *result = admin_caller_result(caller);
         outcome = (struct admin_outcome){(enum torc_status)result->status, .has_answer = true,
-                                         .trouble_code = result->trouble_code};
+                                         .why.reason.code = result->trouble_code};
+        const char *text =
+            result->text[0] != '\0' ? result->text : torc_status_text(outcome.status);
         if (outcome.status != TORC_OK)
-            outcome.why = admin_worded(result->text[0] != '\0' ? result->text
-                                                               : torc_status_text(outcome.status),
-                                       (struct wire_reason){.code = result->trouble_code});
+            ADMIN_STORE(outcome.why.text, "%s", admin_worded(text, outcome.why.reason).text);
         *ret_leader = result->leader_node;
     }
     return outcome;
@@ -84,7 +84,7 @@ static struct admin_outcome leader_ask(struct admin_caller *caller, const struct
 {
     const unsigned timeout_ms = change.timeout_ms != 0 ? change.timeout_ms : ADMIN_PLACE_TIMEOUT_MS;
     struct admin_wait wait = admin_wait_for(timeout_ms, PAUSE_MS);
-    struct admin_outcome outcome = {TORC_INVALID, .why = {"the map has no shard 0"}};
+    struct admin_outcome outcome = {TORC_INVALID, .why.text = "the map has no shard 0"};
     uint32_t nodes[CLUSTER_REPLICAS_MAX] = {0}, named;
     const size_t count = placement_nodes(map, nodes);
     /* They differ while a named node is asked. */
@@ -103,10 +103,11 @@ static struct admin_outcome leader_ask(struct admin_caller *caller, const struct
         outcome.status = TORC_TIMEOUT;
         outcome.is_repeated |=
             !answer.has_answer || answer.status == TORC_TIMEOUT || answer.status == TORC_UNKNOWN;
-        outcome.why = admin_text("no leader of shard 0 (which keeps the cluster map) answered "
-                                 "within %u s (node %u at %s: %s); the "
-                                 "change may be made yet, and the same command again does no harm",
-                                 timeout_ms / 1000, node->id, node->address, answer.why.text);
+        ADMIN_FAIL_INTO(&outcome.why,
+                        "no leader of shard 0 (which keeps the cluster map) answered "
+                        "within %u s (node %u at %s: %s); the "
+                        "change may be made yet, and the same command again does no harm",
+                        timeout_ms / 1000, node->id, node->address, answer.why.text);
         bool follows = next == listed && named != next && admin_map_node(map, named) != NULL;
         next = admin_leader_next(nodes, count, listed, follows ? named : 0);
         if (follows)
@@ -120,7 +121,8 @@ static struct admin_outcome leader_ask(struct admin_caller *caller, const struct
 
 struct admin_outcome admin_change_send(const struct cluster_map *map, struct admin_change change)
 {
-    struct admin_outcome outcome = {TORC_TIMEOUT, .why = admin_text("%s", ADMIN_NO_MORE_ANSWERS)};
+    struct admin_outcome outcome = {TORC_TIMEOUT,
+                                    .why = admin_error_of(WIRE_TROUBLE_NO_MORE_ANSWERS)};
     if (map != NULL) {
         TORC_ASSERT(!admin_is_dry_run); /* Each change of the map comes through here. */
         struct admin_caller *caller = admin_caller_new(&map->cluster);
@@ -133,7 +135,7 @@ struct admin_outcome admin_change_send(const struct cluster_map *map, struct adm
 
 int admin_outcome_check(struct admin_outcome outcome)
 {
-    return outcome.status == TORC_OK ? 0 : admin_fail("%s", outcome.why.text);
+    return outcome.status == TORC_OK ? 0 : admin_fail_for("", &outcome.why);
 }
 
 /* ---- Making ---- */

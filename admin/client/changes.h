@@ -8,6 +8,7 @@
 #ifndef TORC_ADMIN_CLIENT_CHANGES_H
 #define TORC_ADMIN_CLIENT_CHANGES_H
 
+#include "admin/cli/error.h"
 #include "admin/client/call.h"
 #include "lib/access/record.h"
 #include "ring/cluster/addresses.h"
@@ -22,10 +23,9 @@ struct admin_change {
 
 struct admin_outcome {
     enum torc_status status;
-    bool has_answer;       /* The status is a node's word. */
-    bool is_repeated;      /* A try before the last one may have made the change. */
-    struct admin_text why; /* Unless TORC_OK: the reason for people, without a full stop. */
-    uint32_t trouble_code; /* That of `why`, if a node has named one. */
+    bool has_answer;        /* The status is a node's word. */
+    bool is_repeated;       /* A try before the last one may have made the change. */
+    struct admin_error why; /* Unless TORC_OK: the reason for people, without a full stop. */
 };
 
 /*

@@ -8,9 +8,8 @@
 
 #define WIRE_REFUSAL_TEXT "ERR refused: "
 
-/* The advice with which an error may end. torc-admin replaces it, so that the command has the options of its run. */
+/* The advice with which an error may end. */
 #define WIRE_ENDING_TRY_AGAIN   "; try again, and see torc-admin status"
-#define WIRE_ENDING_SEE_STATUS  "; see torc-admin status"
 #define WIRE_ENDING_RAISE_LIMIT "; `torc-admin limits` raises the limit"
 
 #define REFUSAL REPLY

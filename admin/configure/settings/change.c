@@ -1,5 +1,5 @@
 /* Changes the settings in the map, and waits for the shards. */
-#include "admin/cli/command.h"
+#include "admin/cli/error.h"
 #include "admin/cli/wait.h"
 #include "admin/configure/settings/commands.h"
 
@@ -43,10 +43,9 @@ struct admin_outcome admin_settings_send(struct admin_view *view, struct admin_c
             return outcome;
         if (!admin_wait_next(&wait)) {
             outcome.status = TORC_TIMEOUT;
-            outcome.why =
-                admin_text("the map has the change, but shard %u has not confirmed it. The shard "
-                           "takes the change as soon as it has a leader; %s says what is wrong",
-                           group->id, ADMIN_COMMAND("status"));
+            ADMIN_FAIL_INTO(&outcome.why,
+                            "the map has the change, but shard %u has not confirmed it", group->id);
+            admin_error_advise(&outcome.why, WIRE_TROUBLE_UNCONFIRMED);
             return outcome;
         }
     }

@@ -142,9 +142,7 @@ static bool reply_explain(const struct call *call)
     const char *text = torc_reply_text(call->reply);
     return admin_fail_false(
         "the cluster takes no more keys: %s%s. %s may say more",
-        admin_router_error(text[0] != '\0' ? text
-                                           : torc_status_text(torc_reply_status(call->reply)))
-            .text,
+        text[0] != '\0' ? text : torc_status_text(torc_reply_status(call->reply)),
         torc_reply_outcome(call->reply) == TORC_OUTCOME_UNKNOWN
             ? ". The keys of the last requests may have been restored, and are not counted"
             : "",

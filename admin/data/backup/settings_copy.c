@@ -88,7 +88,7 @@ void admin_settings_plan(const struct admin_saved_settings *source, const struct
 static bool store(struct admin_view *view, struct admin_change change, struct admin_error *error)
 {
     const struct admin_outcome outcome = admin_settings_send(view, change);
-    return outcome.status == TORC_OK || ADMIN_FAIL_INTO(error, "%s", outcome.why.text);
+    return outcome.status == TORC_OK || ADMIN_FAIL_LIKE(error, &outcome.why);
 }
 
 /* Stores the routers' settings that `others` lacks or has with another value, or unsets those that it lacks. */

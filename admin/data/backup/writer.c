@@ -84,7 +84,7 @@ static void on_reply(void *context, const struct torc_reply *reply)
                             status == TORC_LOADING
                                 ? "another command has opened the cluster to clients"
                             : result == NULL && torc_reply_text(reply)[0] != '\0'
-                                ? admin_router_error(torc_reply_text(reply)).text
+                                ? admin_reply_error(status, torc_reply_text(reply)).text
                                 : torc_status_text(result == NULL ? status : result->status));
     }
     writer->patience.since_ms = admin_now_ms();

@@ -95,7 +95,7 @@ static void on_put(void *context, const struct torc_reply *reply)
         loader->refused = true;
         admin_fail("SET %s was refused: %s",
                    admin_quoted(loader->dataset->pairs[put->place].key, KEY_TEXT_SIZE).text,
-                   admin_router_error(torc_reply_text(reply)).text);
+                   admin_reply_error(status, torc_reply_text(reply)).text);
     }
     put->next_free = put_pool.free;
     put_pool.free = put;
@@ -224,7 +224,7 @@ static int entry_compare(struct torc *torc, const struct admin_digest_entry *ent
     int code = 0;
     if (result == NULL)
         code = admin_fail("GET %s: %s", admin_quoted(entry->key, KEY_TEXT_SIZE).text,
-                          admin_router_error(torc_reply_text(reply)).text);
+                          admin_reply_error(torc_reply_status(reply), torc_reply_text(reply)).text);
     else
         *ret_has_changed =
             torc_reply_status(reply) != TORC_OK ||

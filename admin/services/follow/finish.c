@@ -406,8 +406,7 @@ static int run(struct finish *finish)
         return admin_loading_refuse(map->settings.loading, "changed");
     int code = admin_finish_position_read(finish, &has_answered);
     if (code == 0 && !has_answered)
-        code =
-            admin_fail("%s; %s may say more", finish->site.trouble.text, ADMIN_COMMAND("status"));
+        code = admin_follow_site_fail(&finish->site);
     if (code == 0)
         code = admin_finish_source_open(finish);
     if (code == 0)

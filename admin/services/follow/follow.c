@@ -103,7 +103,7 @@ static int cluster_check(struct follower *follower)
     if (cluster_map_is_loading(map))
         return admin_loading_refuse(map->settings.loading, "imported");
     if (!admin_follow_site_count_keys(site, &count))
-        return admin_fail("%s; %s may say more", site->trouble.text, ADMIN_COMMAND("status"));
+        return admin_follow_site_fail(site);
     return count == 0 ? 0
                       : admin_fail("the cluster is open and has %s keys, so nothing was imported. "
                                    "--follow needs an empty cluster",
@@ -235,7 +235,7 @@ static int begin(struct follower *follower)
     if (code != 0)
         return code;
     if (!admin_follow_site_find_functions(site, &has_functions))
-        return admin_fail("%s; %s may say more", site->trouble.text, ADMIN_COMMAND("status"));
+        return admin_follow_site_fail(site);
     fprintf(follower->out, "Cluster %s will follow %s.%s\n",
             admin_id_text(site->view->map.cluster.bytes, WIRE_ID_SIZE).text, wish->source.name,
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "admin/cli/command.h"
+#include "admin/cli/report.h"
 #include "admin/data/backup/handle.h"
 #include "admin/configure/settings/commands.h"
 #include "lib/base/assert.h"
@@ -26,11 +26,16 @@ static enum admin_follow_outcome outcome_of(struct admin_follow_site *site,
     site->limit = libtorc_reply_limit(reply);
     bool is_refused =
         status == TORC_INVALID || status == TORC_TOO_LARGE || status == TORC_UNSUPPORTED;
-    text = text[0] != '\0' ? text : torc_status_text(status);
-    const struct wire_reason reason = admin_router_reason(text);
-    ADMIN_FAIL_INTO(&site->trouble, "%.*s", (int)reason.detail_size, text);
-    admin_error_advise(&site->trouble, reason.code);
+    ADMIN_FAIL_INTO(&site->trouble, "%s", text[0] != '\0' ? text : torc_status_text(status));
+    admin_error_advise(&site->trouble, admin_reply_advice(status));
     return is_refused ? ADMIN_FOLLOW_REFUSED : ADMIN_FOLLOW_AGAIN;
+}
+
+int admin_follow_site_fail(const struct admin_follow_site *site)
+{
+    return site->trouble.reason.code != WIRE_TROUBLE_NONE
+               ? admin_fail("%s", site->trouble.text)
+               : admin_fail("%s; %s may say more", site->trouble.text, ADMIN_COMMAND("status"));
 }
 
 void admin_follow_site_close(struct admin_follow_site *site)
@@ -57,11 +62,8 @@ static bool mark_change(struct admin_follow_site *site, const char *source, bool
                                          .settings_version = settings->version};
     const struct admin_outcome outcome =
         admin_settings_send(site->view, admin_change_loading(change));
-    if (outcome.status != TORC_OK) {
-        ADMIN_FAIL_INTO(&site->trouble, "%s", outcome.why.text);
-        site->trouble.reason.code = outcome.trouble_code;
-        return false;
-    }
+    if (outcome.status != TORC_OK)
+        return ADMIN_FAIL_LIKE(&site->trouble, &outcome.why);
     ADMIN_FAIL_INTO(&site->trouble, "another command has changed the cluster's settings");
     return begins ? settings->version == change.settings_version + 1
                   : !admin_follow_is_marked(site->view);

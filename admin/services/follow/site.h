@@ -57,6 +57,8 @@ static inline bool admin_follow_site_has_recovered(const struct admin_follow_sit
     return site->position.recovery != site->view->map.recovery.begun;
 }
 
+/* Fails as admin_fail does, with the trouble. One without advice gets that of `status`. */
+int admin_follow_site_fail(const struct admin_follow_site *site);
 void admin_follow_site_close(struct admin_follow_site *site);
 
 /* Sets the mark on an open cluster. `source` is the address, for people. */

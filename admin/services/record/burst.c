@@ -166,7 +166,7 @@ static bool image_begin(struct recorder_burst *burst, struct lane *lane)
 /* The lane gives up its node. The bytes of the unfinished image stay in the stream, where no point names them. */
 static void failure_take(struct recorder_burst *burst, struct lane *lane)
 {
-    admin_error_copy(admin_if_first(&burst->failure), &lane->failure);
+    ADMIN_FAIL_LIKE(admin_if_first(&burst->failure), &lane->failure);
     lane->has_ended = lane->failure.kind == RECORDER_OF_ARCHIVE;
     lane->failure = (struct admin_error){};
     lane->task = NULL;

@@ -186,7 +186,7 @@ static enum stage look(struct admin_recorder *recorder)
     /* While a shard has no leader, the map may be old, and the missing leader is the better reason. */
     if (result->failure.kind != ADMIN_CUT_TAKEN &&
         recorder->context.status.end == ADMIN_RECORDER_RUNS)
-        admin_error_copy(&recorder->failure, &result->failure);
+        ADMIN_FAIL_LIKE(&recorder->failure, &result->failure);
     failure_tell(recorder);
     return RESTS;
 }
@@ -204,7 +204,7 @@ static enum stage cut(struct admin_recorder *recorder)
         cut_snapshot_begin(&recorder->snapshot, recorder->cut, result);
     }
     if (!map_admits(recorder) || result->failure.kind != ADMIN_CUT_TAKEN) {
-        admin_error_copy(admin_if_first(&recorder->failure), &result->failure);
+        ADMIN_FAIL_LIKE(admin_if_first(&recorder->failure), &result->failure);
         return try_drop(recorder);
     }
     recorder_delays_cut(&recorder->progress.delays);

@@ -110,27 +110,22 @@ static int rest(struct follower *follower, const char *phase, const char *troubl
     return GOES_ON;
 }
 
-static int retry_with(struct follower *follower, const char *trouble, struct wire_reason reason)
+static int retry(struct follower *follower, const struct admin_error *failure)
 {
-    tell(follower, "waiting", trouble, reason);
+    tell(follower, "waiting", failure->text, failure->reason);
     admin_site_wait_next(&follower->site, &follower->retry);
     return GOES_ON;
 }
 
-static int retry(struct follower *follower, const char *trouble)
-{
-    return retry_with(follower, trouble, (struct wire_reason){0});
-}
-
 static int retry_for(struct follower *follower, enum wire_trouble trouble)
 {
-    return retry_with(follower, admin_trouble(trouble).text, (struct wire_reason){.code = trouble});
+    const struct admin_error failure = admin_error_of(trouble);
+    return retry(follower, &failure);
 }
 
 static int retry_loading(struct follower *follower)
 {
-    const struct admin_loader *loader = follower->site.loader;
-    return retry_with(follower, admin_loader_failure(loader), admin_loader_reason(loader));
+    return retry(follower, admin_loader_error(follower->site.loader));
 }
 
 /* ---- Becoming a standby ---- */
@@ -166,9 +161,9 @@ static int check(struct follower *follower)
     const struct cluster_map *map = &site->view.map;
     struct admin_history_head head;
     if (site->input.reader == NULL || !admin_site_newest(site, &head))
-        return retry(follower, site->archive_failure.text);
+        return retry(follower, &site->archive_failure);
     if (head.number == 0)
-        return retry(follower, NO_POINT);
+        return retry(follower, &(struct admin_error){.text = NO_POINT});
     enum admin_loader_status status = admin_loader_check(site->loader, &head);
     if (status == ADMIN_LOADER_UNFIT)
         return admin_refuse("%s", admin_loader_failure(site->loader));
@@ -189,7 +184,7 @@ static int check(struct follower *follower)
     }
     if (follower->was_standby && cluster_map_is_superseded(map) &&
         admin_history_end(&site->view) != 0)
-        return retry(follower, admin_said());
+        return retry(follower, admin_said_error());
     if (follower->was_standby) {
         site->input.has_own_keys = keys > 0;
         follower->has_checked = site->input.may_replace = true;
@@ -198,7 +193,7 @@ static int check(struct follower *follower)
     /* A client may write until the mark is set, so the keys are counted again after that. */
     return admin_history_end(&site->view) == 0 && admin_site_mark(site) == 0
                ? GOES_ON
-               : retry(follower, admin_said());
+               : retry(follower, admin_said_error());
 }
 
 /* ---- Following ---- */
@@ -231,7 +226,7 @@ static int load(struct follower *follower)
     if (status == ADMIN_LOADER_FOREIGN)
         return check(follower);
     if (status == ADMIN_LOADER_FAILED)
-        return site->input.reader == NULL ? retry(follower, site->archive_failure.text)
+        return site->input.reader == NULL ? retry(follower, &site->archive_failure)
                                           : retry_loading(follower);
     if (status == ADMIN_LOADER_REPLACED) {
         admin_view_refresh(&site->view);

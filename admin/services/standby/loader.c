@@ -60,9 +60,9 @@ const char *admin_loader_failure(const struct admin_loader *loader)
     return loader->failure.text;
 }
 
-struct wire_reason admin_loader_reason(const struct admin_loader *loader)
+const struct admin_error *admin_loader_error(const struct admin_loader *loader)
 {
-    return loader->failure.reason;
+    return &loader->failure;
 }
 
 bool loader_fail_reading(struct admin_loader *loader, const struct admin_loader_input *input)
@@ -142,10 +142,10 @@ bool loader_breathe(struct admin_loader *loader)
 static bool settings_copy(struct admin_loader *loader)
 {
     const struct admin_loader_config *config = &loader->config;
-    const char *failure = config->set_settings(config->context, &loader->settings);
+    const struct admin_error *failure = config->set_settings(config->context, &loader->settings);
     if (failure != NULL)
-        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
-                               "the source's settings cannot be copied: %s", failure);
+        return admin_fail_because(&loader->failure, ADMIN_LOADER_FAILED,
+                                  "the source's settings cannot be copied: ", failure);
     return config->map->settings.version <= loader->version ||
            admin_fail_with(&loader->failure, ADMIN_LOADER_REPLACED,
                            "the standby's settings have changed");
@@ -302,12 +302,13 @@ static bool mark_set(struct admin_loader *loader, uint64_t version, bool begins,
 {
     TORC_ASSERT(!is_in_step(&loader->standby));
     loader_abandon(loader);
-    const char *failure = loader->config.set_mark(loader->config.context, version, begins, mark);
-    return failure == NULL ||
-           admin_fail_with(&loader->failure,
-                           loader->config.map->settings.version != version ? ADMIN_LOADER_REPLACED
-                                                                           : ADMIN_LOADER_FAILED,
-                           "%s", failure);
+    const struct admin_error *failure =
+        loader->config.set_mark(loader->config.context, version, begins, mark);
+    return failure == NULL || admin_fail_because(&loader->failure,
+                                                 loader->config.map->settings.version != version
+                                                     ? ADMIN_LOADER_REPLACED
+                                                     : ADMIN_LOADER_FAILED,
+                                                 "", failure);
 }
 
 enum admin_loader_status admin_loader_take(struct admin_loader *loader)
@@ -514,8 +515,9 @@ bool loader_aim(struct admin_loader *loader, const struct admin_loader_input *in
         return false;
     if (input->keeps_users || ret_position->users == loader->standby.position.users)
         return true;
-    const char *failure = loader->config.set_users(loader->config.context, users);
-    return failure == NULL || admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "%s", failure);
+    const struct admin_error *failure = loader->config.set_users(loader->config.context, users);
+    return failure == NULL ||
+           admin_fail_because(&loader->failure, ADMIN_LOADER_FAILED, "", failure);
 }
 
 bool loader_note(struct admin_loader *loader, size_t shard_at)

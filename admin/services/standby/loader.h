@@ -34,10 +34,12 @@ struct admin_loader_config {
     bool (*wait)(void *context, uint64_t wait_ms);
     /* These return NULL, or why they have failed. The first renews or ends the mark, if the settings still have this
      * version, and waits until all shards have the change. */
-    const char *(*set_mark)(void *context, uint64_t version, bool begins, enum wire_mark mark);
-    const char *(*set_users)(void *context, struct base_bytes record);
+    const struct admin_error *(*set_mark)(void *context, uint64_t version, bool begins,
+                                          enum wire_mark mark);
+    const struct admin_error *(*set_users)(void *context, struct base_bytes record);
     /* It lowers no limit. */
-    const char *(*set_settings)(void *context, const struct admin_saved_settings *source);
+    const struct admin_error *(*set_settings)(void *context,
+                                              const struct admin_saved_settings *source);
 };
 
 /* Where the rows come from. All pointers are borrowed. */
@@ -95,7 +97,8 @@ void admin_loader_receive(struct admin_loader *loader, const struct wire_envelop
 /* Both stay at their addresses. The text says why the last call has not returned OK or IDLE. */
 const struct admin_standby *admin_loader_standby(const struct admin_loader *loader);
 const char *admin_loader_failure(const struct admin_loader *loader);
-struct wire_reason admin_loader_reason(const struct admin_loader *loader); /* Returns its code. */
+const struct admin_error *
+admin_loader_error(const struct admin_loader *loader); /* With its code. */
 
 /* Reads the positions, and disturbs no other loader. A shard answers only when it has no locked keys. */
 enum admin_loader_status admin_loader_look(struct admin_loader *loader) TORC_MUST_CHECK;

@@ -186,37 +186,40 @@ static bool on_send(void *context, const struct cluster_map_node *node,
 }
 
 /* Returns NULL, or why the mark has not changed. */
-static const char *mark_send(struct admin_site *site, struct admin_loading change)
+static const struct admin_error *mark_send(struct admin_site *site, struct admin_loading change)
 {
     static struct admin_outcome outcome;
     outcome = admin_settings_send(&site->view, admin_change_loading(change));
     if (outcome.status == TORC_OK)
         return NULL;
     admin_view_refresh(&site->view);
-    return outcome.why.text;
+    return &outcome.why;
 }
 
-static const char *on_set_mark(void *site, uint64_t version, bool begins, enum wire_mark mark)
+static const struct admin_error *on_set_mark(void *site, uint64_t version, bool begins,
+                                             enum wire_mark mark)
 {
     return mark_send(site, (struct admin_loading){CLUSTER_STANDBY_SOURCE, begins,
                                                   begins /* renews */, mark, version});
 }
 
-static const char *on_set_users(void *context, struct base_bytes record)
+static const struct admin_error *on_set_users(void *context, struct base_bytes record)
 {
     struct admin_site *site = context;
     admin_view_refresh(&site->view);
-    return admin_backup_users_replace(record, site->view.status.map) == 0 ? NULL : admin_said();
+    return admin_backup_users_replace(record, site->view.status.map) == 0 ? NULL
+                                                                          : admin_said_error();
 }
 
-static const char *on_set_settings(void *context, const struct admin_saved_settings *source)
+static const struct admin_error *on_set_settings(void *context,
+                                                 const struct admin_saved_settings *source)
 {
+    static const struct admin_error promoted = {.text = "another command has promoted the standby"};
     static struct admin_error error;
     struct admin_site *site = context;
     if (!cluster_map_is_standby(&site->view.map))
-        return "another command has promoted the standby";
-    return admin_settings_copy(source, &site->view, ADMIN_SETTINGS_FOLLOW, &error) ? NULL
-                                                                                   : error.text;
+        return &promoted;
+    return admin_settings_copy(source, &site->view, ADMIN_SETTINGS_FOLLOW, &error) ? NULL : &error;
 }
 
 int admin_site_open(struct admin_site *site, const struct admin_target_options *where)
@@ -410,8 +413,8 @@ static int mark_change(struct admin_site *site, bool begins)
                                          .begins = begins,
                                          .mark = WIRE_MARK_STANDBY,
                                          .settings_version = site->view.map.settings.version};
-    const char *failure = mark_send(site, change);
-    return failure == NULL ? 0 : admin_fail("%s", failure);
+    const struct admin_error *failure = mark_send(site, change);
+    return failure == NULL ? 0 : admin_fail_for("", failure);
 }
 
 int admin_site_mark(struct admin_site *site)

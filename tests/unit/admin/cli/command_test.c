@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "lib/base/status.h"
-#include "lib/wire/replies.h"
 
 #define EXPECT(words, built) cr_assert_str_eq(ADMIN_COMMAND(words), "`" built "`")
 
@@ -61,18 +60,17 @@ Test(command, advice_of_nodes_gets_the_options)
         "locked; `torc-admin txn show 00000000000000ab --key-file k` says what it waits for");
 }
 
-Test(command, advice_of_routers_gets_the_options)
+Test(command, the_error_of_a_reply_stays_and_its_status_chooses_the_advice)
 {
     admin_cluster_option_add("--key-file", "k");
-    cr_assert_str_eq(admin_router_error("TIMEOUT no answer" WIRE_ENDING_TRY_AGAIN).text,
-                     "TIMEOUT no answer; try again, and see `torc-admin status --key-file k`");
-    cr_assert_str_eq(admin_router_error("too large" WIRE_ENDING_RAISE_LIMIT).text,
-                     "too large; `torc-admin limits --key-file k` raises the limit");
-    cr_assert_str_eq(admin_router_error("locked" WIRE_ENDING_SEE_STATUS).text,
-                     "locked; see `torc-admin status --key-file k`");
-    cr_assert_eq(admin_router_reason(torc_status_text(TORC_LOADING)).code, WIRE_TROUBLE_SEE_STATUS);
-    cr_assert_str_eq(admin_router_error("ERR x").text, "ERR x");
-    cr_assert_eq(admin_router_reason("ERR x").detail_size, 5);
+    cr_assert_str_eq(admin_reply_error(TORC_TIMEOUT, "no answer; see torc-admin status").text,
+                     "no answer; see torc-admin status. For this cluster, `torc-admin status "
+                     "--key-file k` says what is wrong");
+    cr_assert_str_eq(
+        admin_reply_error(TORC_TOO_LARGE, "too large").text,
+        "too large. For this cluster, `torc-admin limits --key-file k` shows the limits");
+    cr_assert_eq(admin_reply_advice(TORC_LOADING), WIRE_TROUBLE_SEE_STATUS);
+    cr_assert_str_eq(admin_reply_error(TORC_INVALID, "ERR x").text, "ERR x");
 }
 
 /* Without options, the tool says what the node says. */

@@ -42,15 +42,28 @@ Test(error, the_detail_has_no_advice)
 {
     struct admin_error error = {.text = "too large"};
     cr_assert(base_bytes_equal(admin_error_detail(&error), base_bytes_text("too large")));
-    admin_error_advise(&error, WIRE_TROUBLE_RAISE_LIMIT);
+    admin_error_advise(&error, WIRE_TROUBLE_SEE_LIMITS);
     cr_assert(base_bytes_equal(admin_error_detail(&error), base_bytes_text("too large")));
 }
 
 Test(error, words_after_the_advice_reach_another_program)
 {
     struct admin_error error = {.text = "too large"};
-    admin_error_advise(&error, WIRE_TROUBLE_RAISE_LIMIT);
+    admin_error_advise(&error, WIRE_TROUBLE_SEE_LIMITS);
     admin_error_add(&error, ". Try again");
     const struct admin_text worded = admin_worded(error.text, error.reason);
-    cr_assert_str_eq(worded.text, "too large; `torc-admin limits` raises the limit. Try again");
+    cr_assert_str_eq(
+        worded.text,
+        "too large. For this cluster, `torc-admin limits` shows the limits. Try again");
+}
+
+Test(error, a_failure_keeps_the_code_of_its_cause)
+{
+    struct admin_error cause = {.text = "shard 1 "}, error;
+    admin_error_advise(&cause, WIRE_TROUBLE_STANDBY_LOCKED);
+    cr_assert_not(admin_fail_because(&error, 3, "no step: ", &cause));
+    cr_assert_eq(error.kind, 3);
+    admin_cluster_option_add("--dir", "d");
+    cr_assert_str_eq(admin_worded(error.text, error.reason).text,
+                     "no step: shard 1 has locked keys; `torc-admin txn list --dir d` shows why");
 }

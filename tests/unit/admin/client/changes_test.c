@@ -2,6 +2,7 @@
 
 #include <criterion/criterion.h>
 
+#include "admin/cli/report.h"
 #include "admin/client/view.h"
 #include "tests/unit/admin/mock.h"
 
@@ -27,6 +28,11 @@ Test(changes, nothing_is_sent_without_a_map)
     const struct admin_outcome outcome = admin_change_send(NULL, admin_change_unpin());
     cr_assert(outcome.status == TORC_TIMEOUT && !outcome.is_repeated);
     cr_assert_str_eq(outcome.why.text, ADMIN_NO_MORE_ANSWERS);
+    /* A service sends the code on, and `status` words it with its own options. */
+    cr_assert_eq(admin_outcome_check(outcome), 1);
+    admin_cluster_option_add("--dir", "d");
+    cr_assert_not_null(strstr(admin_worded(admin_said(), admin_said_error()->reason).text,
+                              "`torc-admin status --dir d`"));
 }
 
 Test(changes, an_edit_of_the_access_record_carries_keys_and_users)

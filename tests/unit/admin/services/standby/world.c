@@ -175,8 +175,10 @@ static bool has_settings(struct world *world)
     return true;
 }
 
-static const char *on_set_mark(void *context, uint64_t version, bool begins, enum wire_mark mark)
+static const struct admin_error *on_set_mark(void *context, uint64_t version, bool begins,
+                                             enum wire_mark mark)
 {
+    static const struct admin_error changed = {.text = "the settings have changed"};
     struct world *world = context;
     Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
     change.source = (char *)CLUSTER_STANDBY_SOURCE;
@@ -187,7 +189,7 @@ static const char *on_set_mark(void *context, uint64_t version, bool begins, enu
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
     place.set_loading = &change;
     if (version != world->map.settings.version)
-        return "the settings have changed";
+        return &changed;
     while (world->map.settings.version == version) {
         if (trio_leader(world->trio, 0) != 0)
             trio_send(world->trio, trio_leader(world->trio, 0), WIRE_TYPE_PLACE, &place.base);
@@ -199,7 +201,7 @@ static const char *on_set_mark(void *context, uint64_t version, bool begins, enu
     return NULL;
 }
 
-static const char *on_set_users(void *context, struct base_bytes record)
+static const struct admin_error *on_set_users(void *context, struct base_bytes record)
 {
     if (record.size > 0)
         world_fail(WORLD_PROGRESS, "the source has no users");
@@ -207,8 +209,10 @@ static const char *on_set_users(void *context, struct base_bytes record)
     return NULL;
 }
 
-static const char *on_set_settings(void *context, const struct admin_saved_settings *source)
+static const struct admin_error *on_set_settings(void *context,
+                                                 const struct admin_saved_settings *source)
 {
+    static const struct admin_error unchanged = {.text = "the limits have not risen"};
     struct world *world = context;
     Torc__Wire__Limits change = cluster_limits_message(&world->map.limits);
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
@@ -223,7 +227,7 @@ static const char *on_set_settings(void *context, const struct admin_saved_setti
     place.set_limits = &change;
     trio_send(world->trio, trio_leader(world->trio, 0), WIRE_TYPE_PLACE, &place.base);
     world_run(world, MARK_TRY_MS);
-    return world->map.settings.version > version ? NULL : "the limits have not risen";
+    return world->map.settings.version > version ? NULL : &unchanged;
 }
 
 /* ---- Life ---- */

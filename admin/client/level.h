@@ -13,13 +13,13 @@
 #include "ring/cluster/map.h"
 
 /* The advice for an old cluster. */
+#define ADMIN_LEVEL_ADVICE(upgrade)                                                                \
+    "If all nodes run this version, " upgrade                                                      \
+    " raises the level. Otherwise do not restart them one by one: stop all routers, services and " \
+    "nodes, start the new programs, and then run that command. To avoid this stop, first raise "   \
+    "the level with torc 0.%d (docs/run/upgrading.md#clusters-older-than-023)"
 #define ADMIN_LEVEL_HELP                                                                           \
-    admin_text("If all nodes run this version, %s raises the level. Otherwise do not restart "     \
-               "them one by one: stop all routers, services and nodes, start the new programs, "   \
-               "and then run that command. To avoid this stop, first raise the level with torc "   \
-               "0.%d (docs/run/upgrading.md#clusters-older-than-023)",                             \
-               ADMIN_COMMAND("upgrade"), TORC_LEVEL_SERVED)                                        \
-        .text
+    admin_text(ADMIN_LEVEL_ADVICE("%s"), ADMIN_COMMAND("upgrade"), TORC_LEVEL_SERVED).text
 
 /* Whether the map is below TORC_LEVEL_SERVED. NULL is not. */
 bool admin_level_is_old(const struct cluster_map *map);

@@ -274,8 +274,10 @@ int admin_target_map(struct admin_target *target, struct cluster_map **ret_map)
         return admin_fail("the node at %s sent a damaged map; ask another one with --nodes",
                           damaged);
     if (newest == NULL && mapless != NULL)
-        return admin_fail("the node at %s has no map, and no other node that was asked has one. %s",
-                          mapless, ADMIN_MAPLESS_HELP);
+        return admin_fail(
+            "the node at %s has no map, and no other node that was asked has one. %s", mapless,
+            admin_text(ADMIN_MAPLESS_ADVICE("%s") "%s", ADMIN_COMMAND("init"), ADMIN_LOST_HELP)
+                .text);
     for (size_t i = 0; newest == NULL && i < target->count; i++) {
         if (all[i].kind >= ADMIN_FAILURE_HANDSHAKE)
             return admin_fail("the node at %s %s", all[i].address, all[i].failure);

@@ -56,17 +56,15 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
     "check the addresses of --nodes, and whether the nodes run: if one has exited, the last "      \
     "lines of its log say why"
 /* Advice for a node that lost its data. */
+#define ADMIN_LOST_ADVICE(replace)                                                                 \
+    "A shard continues serving while it has a majority of its replicas. To rebuild them, start a " \
+    "newly formatted node, and run " replace " (see docs/run/repair.md)"
 #define ADMIN_LOST_HELP                                                                            \
-    admin_text("A shard continues serving while it has a majority of its replicas. To rebuild "    \
-               "them, start a newly formatted node, and run %s (see docs/run/repair.md)",          \
-               ADMIN_COMMAND("replace NODE --with MACHINE"))                                       \
-        .text
-/* Advice for a node that answers but has no map. */
-#define ADMIN_MAPLESS_HELP                                                                         \
-    admin_text("%s makes a new, empty cluster. If the node belonged to a cluster, its data is "    \
-               "lost: do not run `init` for it. %s",                                               \
-               ADMIN_COMMAND("init"), ADMIN_LOST_HELP)                                             \
-        .text
+    admin_text(ADMIN_LOST_ADVICE("%s"), ADMIN_COMMAND("replace NODE --with MACHINE")).text
+/* Advice for a node that answers but has no map. The one above follows it. */
+#define ADMIN_MAPLESS_ADVICE(init)                                                                 \
+    init " makes a new, empty cluster. If the node belonged to a cluster, its data is lost: do "   \
+         "not run `init` for it. "
 
 /*
  * Gets the newest map of any of the nodes. Free it with admin_map_free. Returns 0,

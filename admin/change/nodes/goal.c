@@ -180,9 +180,12 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
         struct admin_error *why = ret_rest->blocked == 0 ? &ret_rest->why : NULL;
         bool blocks = true;
         if (cluster_shortfall_has(&shortfall, &view->map, g, goal->leaver))
-            ADMIN_FAIL_INTO(why, "no node can take the replica of shard %u from node %u: %s. %s",
+            ADMIN_FAIL_INTO(why,
+                            "no node can take the replica of shard %u from node %u: %s. Free "
+                            "space, enlarge disks, or run %s",
                             view->map.groups[g].id, goal->leaver,
-                            admin_room_text(&view->map, &shortfall).text, ADMIN_ROOM_HELP);
+                            admin_room_text(&view->map, &shortfall).text,
+                            ADMIN_COMMAND("node add ADDRESS"));
         else if (is_called_off(&view->map.groups[g], goal, why))
             ret_rest->is_called_off |= why != NULL;
         else

@@ -5,7 +5,7 @@ cc_library(
     name = "status",
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
-    textual_hdrs = ["problems.def"],
+    textual_hdrs = glob(["*.def"]),
     visibility = [
         "//admin/change:__subpackages__",
         "//admin/devcluster:__pkg__",

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "admin/cli/command.h"
 #include "lib/base/assert.h"
 #include "lib/monitor/failures.h"
 
@@ -92,55 +91,41 @@ static struct admin_text commands_text(const struct sum *sum)
                       admin_duration(sum->seconds * UINT64_C(1000)).text);
 }
 
-static struct admin_text timeouts_advice(const struct shard *shard,
-                                         const struct admin_health *health)
+/* ---- Problems ---- */
+
+static struct admin_problem timeouts_problem(const struct shard *shard, const struct sum *sum,
+                                             const struct admin_health *health)
 {
-    struct admin_text advice =
-        admin_text("no cause is known. `SLOWLOG GET 10 WITHCAUSES` on that router says what "
-                   "the commands waited for");
+#define TIMEOUTS(name)                                                                             \
+    ADMIN_PROBLEM(name, shard->id, shard->leader_node, routers_text(sum).text,                     \
+                  commands_text(sum).text)
+    bool has_locks = false;
     for (const struct admin_problem *at = health->problems; at < health->problems + health->count;
          at++) {
         if (at->code == ADMIN_LINK_DOWN || at->code == ADMIN_ROUTER_LINK_DOWN)
-            return admin_text("a broken link is the likely cause, so repair that first");
+            return TIMEOUTS(TIMEOUTS_OF_LINK);
         if (at->code == ADMIN_NODE_SLOW && at->node == shard->leader_node)
-            return admin_text("its slow leader is the likely cause, so repair or drain that node");
-        if (at->code == ADMIN_TRANSACTION_OLD && at->group == shard->id)
-            advice = admin_text("locked keys are the likely cause, and %s shows them",
-                                ADMIN_COMMAND("txn list"));
+            return TIMEOUTS(TIMEOUTS_OF_LEADER);
+        has_locks |= at->code == ADMIN_TRANSACTION_OLD && at->group == shard->id;
     }
-    return advice;
+    return has_locks ? TIMEOUTS(TIMEOUTS_OF_LOCKS) : TIMEOUTS(TIMEOUTS_UNEXPLAINED);
 }
-
-/* ---- Problems ---- */
 
 static void shard_judge(const struct shard *shard, struct admin_health *health)
 {
-    struct admin_about about = {.code = ADMIN_GROUP_UNREACHABLE, .group = shard->id};
+    const struct admin_about about = {.group = shard->id};
     const struct sum *sum = &shard->sums[MONITOR_FAILURE_UNREACHABLE];
     if (sum->routers > 0)
-        ADMIN_HEALTH_ADVISE(
-            health, admin_about_outage(about),
-            admin_text("shard %u has not answered %s for %s, though node %u leads it", shard->id,
-                       routers_text(sum).text, admin_duration(sum->seconds * UINT64_C(1000)).text,
-                       shard->leader_node),
-            ": ", "check the network between them, and send clients to other routers");
-    about.code = ADMIN_COMMANDS_FAILING;
+        ADMIN_HEALTH_ADD(health, admin_about_outage(about), GROUP_UNREACHABLE, shard->id,
+                         routers_text(sum).text, admin_duration(sum->seconds * UINT64_C(1000)).text,
+                         shard->leader_node);
     sum = &shard->sums[MONITOR_FAILURE_TIMEOUTS];
     if (sum->routers > 0)
-        ADMIN_HEALTH_ADVISE(
-            health, admin_about_outage(about),
-            admin_text("commands on shard %u, which node %u leads, keep timing out in %s (%s)",
-                       shard->id, shard->leader_node, routers_text(sum).text,
-                       commands_text(sum).text),
-            ": ", "%s", timeouts_advice(shard, health).text);
-    about.code = ADMIN_GROUP_OVERLOADED;
+        admin_health_add(health, admin_about_outage(about), timeouts_problem(shard, sum, health));
     sum = &shard->sums[MONITOR_FAILURE_OVERLOAD];
     if (sum->routers > 0)
-        ADMIN_HEALTH_ADVISE(
-            health, about,
-            admin_text("shard %u is so overloaded that commands keep failing in %s (%s)", shard->id,
-                       routers_text(sum).text, commands_text(sum).text),
-            ": ", "send less, or add machines. %s shows the busiest keys", ADMIN_COMMAND("hot"));
+        ADMIN_HEALTH_ADD(health, about, GROUP_OVERLOADED, shard->id, routers_text(sum).text,
+                         commands_text(sum).text);
 }
 
 /* A node that is down, or has only just started, explains why the router does not reach it. */
@@ -158,11 +143,8 @@ static void links_judge(const struct admin_routers *routers, const struct admin_
         }
     }
     if (sum.first != NULL)
-        ADMIN_HEALTH_ADVISE(health, admin_about_node(ADMIN_ROUTER_LINK_DOWN, node->report->node),
-                            admin_text("node %u answers %s only through other nodes",
-                                       node->report->node, routers_text(&sum).text),
-                            ": ", "check the network and the firewall between the router and %s",
-                            node->address);
+        ADMIN_HEALTH_ADD(health, admin_about_node(node->report->node), ROUTER_LINK_DOWN,
+                         node->report->node, routers_text(&sum).text, node->address);
 }
 
 void admin_failures_judge(const struct admin_status *status, const struct admin_routers *routers,
@@ -170,7 +152,7 @@ void admin_failures_judge(const struct admin_status *status, const struct admin_
 {
     struct shards shards = {0};
     /* Load balancers avoid a router that is not ready, so the cluster is available while another one is. */
-    struct admin_about cut_off = admin_about_outage(admin_about_cluster(ADMIN_ROUTER_CUT_OFF));
+    struct admin_about cut_off = admin_about_outage(admin_about_cluster());
     for (size_t i = 0; i < routers->count; i++)
         cut_off.is_outage &= !admin_router_is_ready(&routers->list[i]);
     for (size_t i = 0; i < status->count; i++)
@@ -179,10 +161,7 @@ void admin_failures_judge(const struct admin_status *status, const struct admin_
         const struct admin_router *router = &routers->list[i];
         if (router->state == WIRE_ROUTER_SERVING && sums_add(&shards, status, router) &&
             router->report->serves_nothing)
-            ADMIN_HEALTH_ADVISE(
-                health, cut_off,
-                admin_text("the router at %s reaches no shard, and is not ready", router->address),
-                ": ", "check its network, and send its clients to other routers");
+            ADMIN_HEALTH_ADD(health, cut_off, ROUTER_CUT_OFF, router->address);
     }
     for (size_t i = 0; i < shards.count; i++)
         shard_judge(&shards.list[i], health);

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/cli/command.h"
 #include "admin/cli/json.h"
 #include "admin/configure/trust/trust.h"
 #include "admin/data/points/state.h"
@@ -376,58 +375,40 @@ static bool archive_judge(const struct tool *tool, const char *archive, struct a
     if (report == NULL || state_of(tool) == MISSING)
         return false;
     if (report->is_damaged) {
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_HISTORY_DAMAGED),
-                         "the archive is damaged, and new points cannot be restored until the "
-                         "recorder has stored new images: %s",
-                         tool->trouble);
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), ARCHIVE_DAMAGED, tool->trouble);
         return true;
     }
     if (report->is_unreadable && state_of(tool) != STUCK) {
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_HISTORY_DAMAGED),
-                         "the recorder cannot read its archive back: %s", tool->trouble);
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), ARCHIVE_UNREADABLE, tool->trouble);
         return true;
     }
     if (report->damaged_objects > 0)
-        admin_health_note(
-            health,
-            "earlier points of the history are damaged; %s lists the times that can be restored",
-            ADMIN_COMMAND("history check %s", archive));
+        ADMIN_HEALTH_NOTE(health, POINTS_DAMAGED, archive);
     return false;
 }
 
 static void recorder_judge(const struct tool *tool, const char *archive,
                            struct admin_health *health)
 {
+    const struct admin_about about = admin_about_cluster();
     if (archive_judge(tool, archive, health))
         return;
     switch (state_of(tool)) {
     case MISSING:
-        ADMIN_HEALTH_ADVISE(
-            health, admin_about_cluster(ADMIN_RECORDER_MISSING),
-            admin_text("no recorder has reported %s, so new writes cannot be restored",
-                       silence_text(tool).text),
-            ": ", "start the recorder of %s again%s, or turn the history off with %s", archive,
-            admin_advice_is_for_dev() ? admin_text(" (%s)", ADMIN_COMMAND("dev up --detach")).text
-                                      : "",
-            ADMIN_COMMAND("history stop"));
+        if (admin_advice_is_for_dev())
+            ADMIN_HEALTH_ADD(health, about, DEV_RECORDER_MISSING, silence_text(tool).text, archive);
+        else
+            ADMIN_HEALTH_ADD(health, about, RECORDER_MISSING, silence_text(tool).text, archive);
         break;
     case STUCK:
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_RECORDER_STUCK),
-                         "the recorder stores no new point: %s", tool->trouble);
+        ADMIN_HEALTH_ADD(health, about, RECORDER_STUCK, tool->trouble);
         break;
     case INCOMPLETE:
-        ADMIN_HEALTH_ADVISE(
-            health, admin_about_cluster(ADMIN_HISTORY_INCOMPLETE),
-            admin_text(
-                "the history has no complete point yet, so nothing can be restored from it%s",
-                work_text(tool).text),
-            ": ", "wait until the recorder has read all vnodes");
+        ADMIN_HEALTH_ADD(health, about, HISTORY_INCOMPLETE, work_text(tool).text);
         break;
     case LATE:
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_HISTORY_BEHIND),
-                         "the newest complete point of the history is %s old, and later writes "
-                         "cannot be restored yet%s",
-                         admin_duration(tool->lag_ms).text, delay_text(tool).text);
+        ADMIN_HEALTH_ADD(health, about, HISTORY_BEHIND, admin_duration(tool->lag_ms).text,
+                         delay_text(tool).text);
         break;
     case WELL:
         break;
@@ -438,78 +419,46 @@ static void journals_judge(const struct admin_status *status, struct admin_healt
 {
     const struct journal fullest = fullest_journal(status);
     const uint64_t size_max = status->map->settings.history.journal_size_max;
-    struct admin_about about = admin_about_cluster(ADMIN_JOURNAL_FULL);
+    struct admin_about about = admin_about_cluster();
     about.group = fullest.group;
     if (fullest.bytes > size_max / 100 * FULL_PERCENT)
-        ADMIN_HEALTH_ADVISE(
-            health, about,
-            admin_text("the journal of shard %u has %s of at most %s, and the history gets a gap "
-                       "when it overflows",
-                       fullest.group, admin_bytes(fullest.bytes).text, admin_bytes(size_max).text),
-            ": ", "get the recorder to store points again, or give it a larger --journal-size");
+        ADMIN_HEALTH_ADD(health, about, JOURNAL_FULL, fullest.group,
+                         admin_bytes(fullest.bytes).text, admin_bytes(size_max).text);
 }
 
 static void lineage_judge(const struct tool *tool, const struct cluster_map *map, uint64_t unix_ms,
                           struct admin_health *health)
 {
     if (tool->report != NULL && tool->report->is_superseded && !is_superseded(map))
-        ADMIN_HEALTH_ADVISE(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
-                            admin_text("a standby of this cluster was promoted, so two clusters "
-                                       "may take writes and grant the same locks"),
-                            ": ",
-                            "stop this cluster's routers, and make it a standby of the other one. "
-                            "If the promotion was a test, delete %s/promoted",
-                            map->settings.archive);
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), SUPERSEDED_OPEN, map->settings.archive);
     if (tool->has_point && tool->report->point_ms > unix_ms + AHEAD_MS)
-        ADMIN_HEALTH_ADVISE(health, admin_about_cluster(ADMIN_HISTORY_AHEAD),
-                            admin_text("the time of the history's newest point is %s in the "
-                                       "future, so --at does not find recent points",
-                                       admin_duration(tool->report->point_ms - unix_ms).text),
-                            ": ", "check the clocks. Restore with --point, or begin a new archive");
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), HISTORY_AHEAD,
+                         admin_duration(tool->report->point_ms - unix_ms).text);
 }
 
 static void standby_judge(const struct admin_status *status, const struct tool *tool,
                           struct admin_health *health)
 {
     const struct promotion promotion = promotion_of(status, tool);
+    const struct admin_about about = admin_about_cluster();
     bool paused = is_paused(status->map);
     enum state state = state_of(tool);
     if (paused)
-        admin_health_note(health, "the standby is paused, and falls further behind; %s resumes it",
-                          ADMIN_COMMAND("standby resume"));
+        ADMIN_HEALTH_NOTE(health, STANDBY_PAUSED);
     if (is_superseded(status->map))
-        ADMIN_HEALTH_ADVISE(health, admin_about_cluster(ADMIN_STANDBY_PROMOTED),
-                            admin_text("a standby of this cluster was promoted, so this cluster is "
-                                       "closed, and its clients get LOADING"),
-                            ": ",
-                            "make it a standby of the other cluster with %s. If no client uses the "
-                            "other cluster, %s opens this one again",
-                            ADMIN_COMMAND("standby follow ARCHIVE"),
-                            ADMIN_COMMAND("standby promote --as-is"));
+        ADMIN_HEALTH_ADD(health, about, SUPERSEDED_CLOSED);
     else if (admin_map_has_history(status->map))
-        ADMIN_HEALTH_ADVISE(
-            health, admin_about_cluster(ADMIN_STANDBY_STUCK),
-            admin_text("a switch has not ended, so this cluster is closed and loads no point"),
-            ": ", "if that command was interrupted, repeat it");
+        ADMIN_HEALTH_ADD(health, about, SWITCH_UNFINISHED);
     else if (state == MISSING)
-        ADMIN_HEALTH_ADVISE(
-            health, admin_about_cluster(ADMIN_STANDBY_LOADER_MISSING),
-            admin_text("the standby's loader has not reported %s, so the standby falls behind",
-                       silence_text(tool).text),
-            ": ", "start %s again", ADMIN_COMMAND("standby follow ARCHIVE"));
+        ADMIN_HEALTH_ADD(health, about, STANDBY_LOADER_MISSING, silence_text(tool).text);
     else if (state == STUCK)
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_STANDBY_STUCK),
-                         "the standby loads no new point: %s", tool->trouble);
+        ADMIN_HEALTH_ADD(health, about, STANDBY_STUCK, tool->trouble);
     else if (state == INCOMPLETE)
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
-                         "the standby has no complete point yet, so it cannot take over%s",
-                         work_text(tool).text);
+        ADMIN_HEALTH_ADD(health, about, STANDBY_INCOMPLETE, work_text(tool).text);
     else if (promotion.obstacle[0] != '\0')
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_STANDBY_NOT_PROMOTABLE),
-                         "the standby cannot be promoted now: %s", promotion.obstacle);
+        ADMIN_HEALTH_ADD(health, about, STANDBY_NOT_PROMOTABLE, promotion.obstacle);
     else if (state == LATE && !paused)
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(ADMIN_STANDBY_BEHIND),
-                         "the standby is %s behind its source%s", admin_duration(tool->lag_ms).text,
+        ADMIN_HEALTH_ADD(health, about, STANDBY_BEHIND, admin_duration(tool->lag_ms).text,
                          work_text(tool).text);
 }
 
@@ -524,22 +473,16 @@ static void trust_note(const struct admin_status *status, const struct tool *too
                                               tool->report != NULL ? tool->report->source : 0};
     char *flaw = admin_trust_flaw(&pair);
     if (flaw != NULL)
-        admin_health_note_of_kind(health, "distrust", flaw);
+        ADMIN_HEALTH_NOTE(health, STANDBY_DISTRUSTED, flaw);
     free(flaw);
 }
 
 static void import_judge(const struct tool *tool, struct admin_health *health)
 {
-    const struct admin_about about = admin_about_cluster(ADMIN_IMPORT_STOPPED);
     if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase, WIRE_PHASE_STOPPED) != 0)
-        ADMIN_HEALTH_ADVISE(health, about,
-                            admin_text("the follower has not reported %s, and the source keeps its "
-                                       "writes only for a while",
-                                       silence_text(tool).text),
-                            ": ", "start %s again, with the same spool",
-                            ADMIN_COMMAND("import ADDRESS --follow"));
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), FOLLOWER_MISSING, silence_text(tool).text);
     else if (tool->trouble[0] != '\0')
-        ADMIN_HEALTH_ADD(health, about, "the follower makes no progress: %s", tool->trouble);
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), FOLLOWER_STUCK, tool->trouble);
 }
 
 void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,

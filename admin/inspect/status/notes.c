@@ -30,10 +30,8 @@ static void pause_note(const struct admin_status *status, struct admin_health *h
     if (map == NULL || !map->moves.paused || has_problem(health, ADMIN_COPY_DIFFERS))
         return;
     uint32_t count = admin_map_moves_left(map);
-    admin_health_note(health, "moves between shards are paused, and %s %s; %s resumes them",
-                      count == 0 ? "no" : admin_count(count).text,
-                      count == 1 ? "vnode waits" : "vnodes wait",
-                      ADMIN_COMMAND("rebalance --resume"));
+    ADMIN_HEALTH_NOTE(health, MOVES_PAUSED, count == 0 ? "no" : admin_count(count).text,
+                      count == 1 ? "vnode waits" : "vnodes wait");
 }
 
 /* `node add` takes replicas only from nodes that have at least two more than the added node. */
@@ -57,19 +55,11 @@ static void idle_note(const struct admin_status *status, const struct cluster_ma
         admin_status_order_has_node(status->map, node->id))
         return;
     if (node->state != CLUSTER_NODE_ACTIVE)
-        admin_health_note(health,
-                          "node %u is drained and has no replicas; %s takes it out, and %s lets it "
-                          "get replicas again",
-                          node->id, ADMIN_COMMAND("node remove %u", node->id),
-                          ADMIN_COMMAND("node drain %u --cancel", node->id));
+        ADMIN_HEALTH_NOTE(health, NODE_DRAINED, node->id, node->id, node->id);
     else if (has_replicas_to_share(status->map))
-        admin_health_note(health, "node %u has no replicas; %s gives it its share", node->id,
-                          ADMIN_COMMAND("node add %s", node->address));
+        ADMIN_HEALTH_NOTE(health, NODE_IDLE, node->id, node->address);
     else
-        admin_health_note(health,
-                          "node %u has no replicas, and no other node has more than one; %s puts a "
-                          "new shard on the nodes that have the fewest",
-                          node->id, ADMIN_COMMAND("shard add"));
+        ADMIN_HEALTH_NOTE(health, NODE_SPARE, node->id);
 }
 
 /* A paced cluster serves every key, and may need `grow` or a restart most. So pacing is no problem, which would
@@ -86,7 +76,8 @@ static void pacing_notes(const struct admin_status *status, struct admin_health 
                 const json_t *item = json_array_get(list, i);
                 if (strcmp(admin_json_get_text(item, "limit"), name) == 0 &&
                     json_is_integer(json_object_get(item, "idle_cpus")) == has_idle)
-                    admin_health_note_of_kind(health, name, admin_json_get_text(item, "text"));
+                    admin_health_note(health, ADMIN_NOTE_PACING + (unsigned)limit,
+                                      admin_note_PACING, admin_json_get_text(item, "text"));
             }
         }
     }
@@ -104,10 +95,7 @@ static void level_note(const struct admin_status *status, struct admin_health *h
         able += report != NULL && report->level_max > map->feature_level;
     }
     if (able > 0 && able == map->node_count)
-        admin_health_note(health,
-                          "all nodes support a higher feature level than %u; %s raises it, and no "
-                          "node can go back to an older version afterwards",
-                          map->feature_level, ADMIN_COMMAND("upgrade"));
+        ADMIN_HEALTH_NOTE(health, LEVEL_LOW, map->feature_level);
 }
 
 /* A plan by size gives a shard few vnodes if one of them has a large key. When that key has gone, the shard stays idle. */
@@ -129,10 +117,7 @@ static void share_note(const struct admin_status *status, struct admin_health *h
         for (uint32_t vnode = 0; vnode < admin_map_vnode_count(map); vnode++)
             vnodes += map->owners[vnode] == shard.id;
         if (vnodes > 0 && 4 * vnodes * weights < admin_map_vnode_count(map) * weight) {
-            admin_health_note(health,
-                              "shard %u has less than a quarter of its share of the vnodes and of "
-                              "the data; %s evens that out",
-                              shard.id, ADMIN_COMMAND("rebalance"));
+            ADMIN_HEALTH_NOTE(health, SHARD_SMALL, shard.id);
             return;
         }
     }
@@ -147,18 +132,11 @@ static void quota_notes(const struct admin_status *status, struct admin_health *
     const struct admin_databases databases = admin_databases_of(status);
     for (uint32_t i = 0; i < quotas->count; i++) {
         if (quotas->states[i] != CLUSTER_QUOTA_HAS_ROOM)
-            admin_health_note(health,
-                              "database %u has reached its quota of %s, and refuses more data; "
-                              "delete keys, or raise it with %s",
-                              i, admin_bytes(quotas->bytes[i]).text,
-                              ADMIN_COMMAND("quota set %u SIZE", i));
+            ADMIN_HEALTH_NOTE(health, QUOTA_REACHED, i, admin_bytes(quotas->bytes[i]).text, i);
         else if (quotas->bytes[i] != 0 &&
                  databases.bytes[i] >= quotas->bytes[i] - quotas->bytes[i] / 5)
-            admin_health_note(health,
-                              "database %u has %s, and will refuse more data at its quota of %s; "
-                              "%s shows who writes",
-                              i, admin_bytes(databases.bytes[i]).text,
-                              admin_bytes(quotas->bytes[i]).text, ADMIN_COMMAND("usage"));
+            ADMIN_HEALTH_NOTE(health, QUOTA_NEAR, i, admin_bytes(databases.bytes[i]).text,
+                              admin_bytes(quotas->bytes[i]).text);
     }
 }
 
@@ -169,23 +147,14 @@ void admin_notes_add(const struct admin_status *status, struct admin_health *hea
     share_note(status, health);
     quota_notes(status, health);
     if (status->former_node != 0)
-        admin_health_note(health,
-                          "node %u was removed from the cluster, and still runs: stop it, and "
-                          "delete its data directory",
-                          status->former_node);
+        ADMIN_HEALTH_NOTE(health, NODE_REMOVED, status->former_node);
     for (size_t i = 0; i < status->count; i++) {
         if (admin_machines_is_stray(status, &status->nodes[i]))
-            admin_health_note(health,
-                              "%s is no node of the cluster, and %s. Unless a node is to join "
-                              "there, remove the address from --nodes or from the seeds in "
-                              "cluster.yaml: each command waits for it",
-                              status->nodes[i].address, status->nodes[i].reason);
+            ADMIN_HEALTH_NOTE(health, STRAY_ADDRESS, status->nodes[i].address,
+                              status->nodes[i].reason);
         if (status->nodes[i].report != NULL && status->nodes[i].proxy != 0)
-            admin_health_note(health,
-                              "node %u answers this machine only through node %u: check the "
-                              "network and the firewall between here and %s",
-                              status->nodes[i].report->node, status->nodes[i].proxy,
-                              status->nodes[i].address);
+            ADMIN_HEALTH_NOTE(health, NODE_PROXIED, status->nodes[i].report->node,
+                              status->nodes[i].proxy, status->nodes[i].address);
     }
     const struct cluster_map *map = status->map;
     for (size_t i = 0; map != NULL && i < map->node_count; i++)

@@ -270,14 +270,10 @@ void admin_status_order_judge(const struct admin_status *status, struct admin_he
         return;
     const bool is_of_node =
         wait == ORDER_WAIT_NODE || wait == ORDER_WAIT_ROOM || wait == ORDER_WAIT_SUCCESSOR;
-    ADMIN_HEALTH_ADVISE(
-        health,
-        admin_about_node(ADMIN_ORDER_BLOCKED, is_of_node ? progress.subject : ADMIN_NO_NODE),
-        admin_text("the order \"%s\" has waited for %s: %s",
-                   admin_status_order_title(status->map, &order).text,
-                   admin_duration(progress.waited_ms).text, progress.text),
-        ". ", "The cluster continues when that cause is gone; %s",
-        admin_status_order_hint(&order).text);
+    ADMIN_HEALTH_ADD(health, admin_about_node(is_of_node ? progress.subject : ADMIN_NO_NODE),
+                     ORDER_BLOCKED, admin_status_order_title(status->map, &order).text,
+                     admin_duration(progress.waited_ms).text, progress.text,
+                     admin_status_order_hint(&order).text);
 }
 
 bool admin_status_order_has_node(const struct cluster_map *map, uint32_t node)

@@ -372,9 +372,10 @@ static json_t *problem_details_json(const struct admin_causes *causes)
                           admin_json_number(problem->node != ADMIN_NO_NODE, problem->node), "group",
                           admin_json_number(problem->group != ADMIN_NO_GROUP, problem->group),
                           "health", admin_health_name(problem->state), "text", problem->text,
-                          "advice", admin_code_advice(problem->code).text, "manual", row->manual,
-                          "cause", admin_code_row(admin_causes_of(causes, problem))->code,
-                          "machine", admin_json_label(admin_causes_machine(causes, problem)));
+                          "advice", admin_text("%s.", admin_code_advice(problem->code).text).text,
+                          "manual", row->manual, "cause",
+                          admin_code_row(admin_causes_of(causes, problem))->code, "machine",
+                          admin_json_label(admin_causes_machine(causes, problem)));
     }
     return list;
 }
@@ -383,7 +384,7 @@ static json_t *notes_json(const struct admin_health *health)
 {
     json_t *list = json_array();
     for (size_t i = 0; i < health->note_count; i++)
-        json_array_append_new(list, admin_json_text(health->notes[i]));
+        json_array_append_new(list, admin_json_text(health->notes[i].text));
     return list;
 }
 

@@ -7,22 +7,47 @@
 
 static_assert((int)ADMIN_CODE_COUNT <= (int)ADMIN_PROBLEMS_MAX, "a full list shows every code");
 
+/* The tables have texts in pieces: plain text and the words of a command take turns, and NULL ends them. */
+#define COMMAND(words) "", words, ""
+#define PIECES(...)    ((const char *const[]){__VA_ARGS__, NULL})
+
 static const struct admin_code_row rows[] = {
-#define CAUSE(name, condition)                                                                     \
-    {                                                                                              \
-        ADMIN_##name, ADMIN_IF_##condition                                                         \
-    }
+#define CASE(...)
+#define CAUSE(name, condition) {ADMIN_##name, ADMIN_IF_##condition},
 #define PROBLEM(name, code, severity, subject, title, meaning, advice, page, link, ...)            \
     {#code,                                                                                        \
      (title),                                                                                      \
      "docs/reference/problems.md#" #code,                                                          \
+     PIECES(advice),                                                                               \
      ADMIN_SEVERITY_##severity,                                                                    \
      ADMIN_OF_##subject,                                                                           \
      {__VA_ARGS__}},
 #include "admin/inspect/status/problems.def"
-#undef PROBLEM
-#undef CAUSE
 };
+
+static const char *const *const notes[] = {
+#define NOTE(name, text) PIECES(text),
+#include "admin/inspect/status/notes.def"
+};
+
+static const struct case_row {
+    const char *finding, *gap, *const *whole;
+} cases[] = {
+#define CASE(name, finding, gap, advice) {(finding), (gap), PIECES(finding gap advice)},
+#include "admin/inspect/status/problems.def"
+};
+
+static enum admin_code code_of(enum admin_case variant)
+{
+    switch (variant) {
+#define CASE(name, ...) case ADMIN_CASE_##name:
+#define PROBLEM(name, code, severity, subject, title, meaning, advice, page, link, ...)            \
+    __VA_ARGS__ return ADMIN_##name;
+#include "admin/inspect/status/problems.def"
+    default:
+        return ADMIN_CODE_COUNT;
+    }
+}
 
 const struct admin_code_row *admin_code_row(enum admin_code code)
 {
@@ -30,23 +55,54 @@ const struct admin_code_row *admin_code_row(enum admin_code code)
     return &rows[code];
 }
 
-static struct admin_text joined(const char *const *pieces)
+/* The pieces share one list of arguments, in which no function can skip. So this formats all pieces up to each one,
+ * and takes what that one has added. */
+static struct admin_text worded(const char *const *pieces, va_list arguments)
 {
-    struct admin_text text = {""};
-    for (; *pieces != NULL; pieces++)
-        admin_text_add(&text, "%s", *pieces);
+    struct admin_text format = {""}, filled = {""}, text = {""};
+    for (size_t i = 0; pieces[i] != NULL; i++) {
+        const char *piece = filled.text + strlen(filled.text);
+        va_list copy;
+        admin_text_add(&format, "%s", pieces[i]);
+        va_copy(copy, arguments);
+        (void)vsnprintf(filled.text, sizeof(filled.text), format.text, copy);
+        va_end(copy);
+        admin_text_add(&text, "%s", i % 2 == 0 ? piece : ADMIN_COMMAND("%s", piece));
+    }
     return text;
 }
 
 struct admin_text admin_code_advice(enum admin_code code)
 {
-#define COMMAND(words) , ADMIN_COMMAND(words),
-#define PROBLEM(name, code_, severity, subject, title, meaning, advice, ...)                       \
-    if (code == ADMIN_##name)                                                                      \
-        return joined((const char *[]){advice, NULL});
-#include "admin/inspect/status/problems.def"
-#undef PROBLEM
-    return admin_text("");
+    const char *const *pieces = admin_code_row(code)->advice;
+    struct admin_text text = {""};
+    for (size_t i = 0; pieces[i] != NULL; i++)
+        admin_text_add(&text, "%s", i % 2 == 0 ? pieces[i] : ADMIN_COMMAND("%s", pieces[i]));
+    return text;
+}
+
+struct admin_problem admin_problem_of(enum admin_case variant, const char *, ...)
+{
+    TORC_ASSERT(variant < ADMIN_CASE_QUOTED);
+    const struct case_row *row = &cases[variant];
+    struct admin_problem problem = {.code = code_of(variant), .variant = variant};
+    va_list arguments;
+    va_start(arguments);
+    ADMIN_STORE(problem.text, "%s", worded(row->whole, arguments).text);
+    if (row->gap[0] != '\0') {
+        problem.finding_size = strlen(worded(PIECES(row->finding), arguments).text);
+        problem.advice_at = strnlen(problem.text, problem.finding_size + strlen(row->gap));
+    }
+    va_end(arguments);
+    return problem;
+}
+
+struct admin_problem admin_problem_quoted(enum admin_code code, bool has_advice, const char *text)
+{
+    struct admin_problem problem = {.code = code, .variant = ADMIN_CASE_QUOTED};
+    ADMIN_STORE(problem.text, "%s", text);
+    problem.finding_size = problem.advice_at = has_advice ? strlen(problem.text) : 0;
+    return problem;
 }
 
 /* Returns the place of the problem that gives way to one more with this code. ADMIN_PROBLEMS_MAX: none does. */
@@ -77,14 +133,14 @@ void admin_problems_add(struct admin_problem list[ADMIN_PROBLEMS_MAX], size_t *c
 
 /* ---- The health of a cluster ---- */
 
-struct admin_about admin_about_cluster(enum admin_code code)
+struct admin_about admin_about_cluster(void)
 {
-    return admin_about_node(code, ADMIN_NO_NODE);
+    return admin_about_node(ADMIN_NO_NODE);
 }
 
-struct admin_about admin_about_node(enum admin_code code, uint32_t node)
+struct admin_about admin_about_node(uint32_t node)
 {
-    return (struct admin_about){.code = code, .node = node, .group = ADMIN_NO_GROUP};
+    return (struct admin_about){.node = node, .group = ADMIN_NO_GROUP};
 }
 
 struct admin_about admin_about_outage(struct admin_about about)
@@ -135,7 +191,7 @@ void admin_problem_kind_merge(struct admin_problem_kind *whole,
 
 /* Finds or adds the problem's kind, and stores its position in the problem. */
 static struct admin_problem_kind *kind_of(struct admin_health *health,
-                                          struct admin_problem *problem, const void *origin)
+                                          struct admin_problem *problem)
 {
     struct admin_problem_kind *alike = NULL;
     for (problem->kind = 0; problem->kind < health->kind_count; problem->kind++) {
@@ -143,7 +199,8 @@ static struct admin_problem_kind *kind_of(struct admin_health *health,
         if (kind->first.code != problem->code)
             continue;
         if (kind->first.state == problem->state && kind->first.lacks_node == problem->lacks_node &&
-            kind->origin == origin)
+            kind->first.variant == problem->variant &&
+            (kind->first.group == ADMIN_NO_GROUP) == (problem->group == ADMIN_NO_GROUP))
             return kind;
         alike = kind;
     }
@@ -154,31 +211,21 @@ static struct admin_problem_kind *kind_of(struct admin_health *health,
     TORC_ASSERT(health->kind_count < ADMIN_KINDS_MAX);
     struct admin_problem_kind *kind = &health->kinds[health->kind_count++];
     kind->first = *problem;
-    kind->origin = origin;
     kind->count = kind->node_count = kind->group_count = 0;
     return kind;
 }
 
-void admin_health_add(struct admin_health *health, const void *origin, struct admin_about about,
-                      const char *finding, const char *gap, const char *advice)
+void admin_health_add(struct admin_health *health, struct admin_about about,
+                      struct admin_problem problem)
 {
-    struct admin_problem problem = {.code = about.code,
-                                    .state = about.is_outage ? ADMIN_UNAVAILABLE : ADMIN_DEGRADED,
-                                    .node = about.node,
-                                    .group = about.group,
-                                    .lacks_node = about.lacks_node};
-    if (about.machine != NULL)
-        ADMIN_STORE(problem.machine, "%s", about.machine);
-    ADMIN_STORE(problem.text, "%s", finding);
-    if (about.has_advice || advice[0] != '\0') {
-        problem.finding_size = strlen(problem.text);
-        ADMIN_APPEND(problem.text, "%s", advice[0] != '\0' ? gap : "");
-        problem.advice_at = strlen(problem.text);
-        ADMIN_APPEND(problem.text, "%s", advice);
-    }
+    problem.state = about.is_outage ? ADMIN_UNAVAILABLE : ADMIN_DEGRADED;
+    problem.node = about.node;
+    problem.group = about.group;
+    problem.lacks_node = about.lacks_node;
+    ADMIN_STORE(problem.machine, "%s", about.machine != NULL ? about.machine : "");
     if (health->state != ADMIN_UNAVAILABLE)
         health->state = problem.state;
-    struct admin_problem_kind *kind = kind_of(health, &problem, origin);
+    struct admin_problem_kind *kind = kind_of(health, &problem);
     admin_problems_add(health->problems, &health->count, &health->left_out, &problem);
     kind->count++;
     if (about.node != ADMIN_NO_NODE)
@@ -187,17 +234,14 @@ void admin_health_add(struct admin_health *health, const void *origin, struct ad
         add_distinct(kind->groups, &kind->group_count, ADMIN_KIND_GROUPS_MAX, about.group);
 }
 
-void admin_health_note_of_kind(struct admin_health *health, const char *kind, const char *text)
+void admin_health_note(struct admin_health *health, unsigned code, const char *, ...)
 {
     if (health->note_count == ADMIN_NOTES_MAX)
         return;
-    admin_store(health->notes[health->note_count], ADMIN_NOTE_SIZE, "%s", text);
-    health->note_formats[health->note_count++] = kind;
-}
-
-void admin_health_note(struct admin_health *health, const char *format, ...)
-{
-    char text[ADMIN_NOTE_SIZE];
-    ADMIN_FORMAT(text, format);
-    admin_health_note_of_kind(health, format, text);
+    va_list arguments;
+    va_start(arguments);
+    health->notes[health->note_count] =
+        worded(notes[code < ADMIN_NOTE_PACING ? code : ADMIN_NOTE_PACING], arguments);
+    va_end(arguments);
+    health->note_codes[health->note_count++] = code;
 }

@@ -1,5 +1,5 @@
 /*
- * admin/inspect/status/problems -- the codes of a cluster's problems (problems.def), and the lists that collect them.
+ * admin/inspect/status/problems -- a cluster's problems (problems.def) and notes (notes.def), and the lists that collect them.
  */
 #ifndef TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H
 #define TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H
@@ -8,14 +8,35 @@
 #include <stdint.h>
 
 #include "admin/cli/text.h"
+#include "admin/client/call.h"
+#include "admin/client/level.h"
+#include "admin/client/target.h"
 #include "ring/cluster/map.h"
 
 enum admin_code {
 #define PROBLEM(name, ...) ADMIN_##name,
 #include "admin/inspect/status/problems.def"
-#undef PROBLEM
     ADMIN_CODE_COUNT
 };
+
+enum admin_case {
+#define CASE(name, ...) ADMIN_CASE_##name,
+#include "admin/inspect/status/problems.def"
+    ADMIN_CASE_QUOTED /* A node has worded the finding. */
+};
+
+enum admin_note {
+#define NOTE(name, ...) ADMIN_NOTE_##name,
+#include "admin/inspect/status/notes.def"
+};
+
+/* The texts of cases and notes as arrays. Functions take them only so that the compiler checks the arguments. */
+#define CASE(name, finding, gap, advice) static const char admin_case_##name[] = finding gap advice;
+#define NOTE(name, text)                 static const char admin_note_##name[] = text;
+#define COMMAND(words)                   words
+#include "admin/inspect/status/notes.def"
+#include "admin/inspect/status/problems.def"
+#undef COMMAND
 
 /* The worst first. An outage comes before all of them. */
 enum admin_severity {
@@ -45,7 +66,8 @@ enum { ADMIN_CODE_CAUSES_MAX = 3 };
 
 struct admin_code_row {
     const char *code, *title;
-    const char *manual; /* The code's section in the manual, from the root of the tree. */
+    const char *manual;        /* The code's section in the manual, from the root of the tree. */
+    const char *const *advice; /* In pieces, for admin_code_advice. */
     enum admin_severity severity;
     enum admin_subject subject;
     struct admin_code_cause {
@@ -65,15 +87,16 @@ enum admin_health_state {
     ADMIN_DEGRADED = 3,    /* All keys can be used, but one more failure may change that. */
 };
 
-enum { ADMIN_PROBLEMS_MAX = 64, ADMIN_PROBLEM_SIZE = 2048 };
+enum { ADMIN_PROBLEMS_MAX = 64 };
 #define ADMIN_NO_NODE  UINT32_C(0)
 #define ADMIN_NO_GROUP UINT32_MAX
 
 struct admin_problem {
     enum admin_code code;
+    enum admin_case variant;
     enum admin_health_state state; /* The health of a cluster that has only this problem. */
     uint32_t node, group;
-    char text[ADMIN_PROBLEM_SIZE];
+    char text[ADMIN_TEXT_SIZE];
     /* The size of what is wrong, and where the advice begins. Both 0: the text has no advice, so readers need that of the code. */
     size_t finding_size, advice_at;
     size_t
@@ -82,6 +105,14 @@ struct admin_problem {
     bool lacks_node;
     size_t kind; /* Its position in the kinds of the health. */
 };
+
+/* Returns the problem of a case, with the arguments of its format. */
+#define ADMIN_PROBLEM(name, ...)                                                                   \
+    admin_problem_of(ADMIN_CASE_##name, admin_case_##name __VA_OPT__(, ) __VA_ARGS__)
+struct admin_problem admin_problem_of(enum admin_case variant, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Returns the problem of a trouble that a node has worded. `has_advice`: these words include what to do. */
+struct admin_problem admin_problem_quoted(enum admin_code code, bool has_advice, const char *text);
 
 /* Appends the problem to the `*count` problems in `list`. If the list is full, the code with the most problems
  * loses its last one, and *left_out rises. So a thousand groups without a leader do not hide the two unreachable nodes
@@ -93,7 +124,6 @@ void admin_problems_add(struct admin_problem list[ADMIN_PROBLEMS_MAX], size_t *c
 
 enum {
     ADMIN_NOTES_MAX = 256 + 8, /* One for each node, and some for the cluster. */
-    ADMIN_NOTE_SIZE = 2048,
     /* From the former number on, only a new code gets a new kind. So each problem has a kind. */
     ADMIN_KINDS_MANY = 64,
     ADMIN_KINDS_MAX = ADMIN_KINDS_MANY + ADMIN_CODE_COUNT,
@@ -101,11 +131,10 @@ enum {
     ADMIN_KIND_GROUPS_MAX = CLUSTER_GROUPS_MAX,
 };
 
-/* Problems with the same code, state, `lacks_node` and origin. They differ only in numbers and names, so
+/* Problems with the same code, state, `lacks_node` and case. They differ only in numbers and names, so
  * one of them can stand for all. A kind also counts the problems for which the list has no room. */
 struct admin_problem_kind {
     struct admin_problem first;
-    const void *origin; /* Stands for the statement that has added them. */
     size_t count;
     /* Distinct nodes and groups. */
     uint32_t nodes[ADMIN_KIND_NODES_MAX], groups[ADMIN_KIND_GROUPS_MAX];
@@ -126,44 +155,33 @@ struct admin_health { /* It is large: keep it in static memory. */
     size_t kind_count;
     /* Notes remind the operator of commands that may be forgotten, such as the end of a pause of moves, or
      * tell of pacing. They are no faults, so they do not change `state`. */
-    char notes[ADMIN_NOTES_MAX][ADMIN_NOTE_SIZE];
-    const char *note_formats[ADMIN_NOTES_MAX];
+    struct admin_text notes[ADMIN_NOTES_MAX];
+    unsigned note_codes[ADMIN_NOTES_MAX];
     size_t note_count;
     size_t pacing_note_count; /* These come last. */
 };
 
-/* Everything about a problem but its text. */
+/* The subject and the circumstances of a problem. */
 struct admin_about {
-    enum admin_code code;
     uint32_t node, group;
     bool is_outage;      /* Some keys cannot be read or written. */
     bool lacks_node;     /* The problem is due to a node that is unreachable (causes.h). */
-    bool has_advice;     /* The finding comes from another module, and includes what to do. */
     const char *machine; /* For a router, or a node without a number. May be NULL. */
 };
 
-struct admin_about admin_about_cluster(enum admin_code code);
-struct admin_about admin_about_node(enum admin_code code, uint32_t node);
+struct admin_about admin_about_cluster(void);
+struct admin_about admin_about_node(uint32_t node);
 struct admin_about admin_about_outage(struct admin_about about);
 
 void admin_health_clear(struct admin_health *health);
-void admin_health_add(struct admin_health *health, const void *origin, struct admin_about about,
-                      const char *finding, const char *gap, const char *advice);
-/* Adds a problem. The admin_text `finding` says what is wrong, and the format says what to do. `gap`, such as ": ", joins
- * the two where they are shown together. */
-#define ADMIN_HEALTH_ADVISE(health, about, finding, gap, ...)                                      \
-    do {                                                                                           \
-        static char origin;                                                                        \
-        admin_health_add(health, &origin, about, (finding).text, gap,                              \
-                         admin_text(__VA_ARGS__).text);                                            \
-    } while (0)
-/* The same without advice. The format says what is wrong. */
+void admin_health_add(struct admin_health *health, struct admin_about about,
+                      struct admin_problem problem);
 #define ADMIN_HEALTH_ADD(health, about, ...)                                                       \
-    ADMIN_HEALTH_ADVISE(health, about, admin_text(__VA_ARGS__), "", "%s", "")
-/* Keeps `format`, which must be a literal. A note for which there is no room is dropped. */
-void admin_health_note(struct admin_health *health, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-/* Adds a note whose text is ready. Notes of one `kind` share a line, as those of one format do. Keeps `kind`. */
-void admin_health_note_of_kind(struct admin_health *health, const char *kind, const char *text);
+    admin_health_add(health, about, ADMIN_PROBLEM(__VA_ARGS__))
+/* Adds the note of a row, with the arguments of its format. A note for which there is no room is dropped. */
+#define ADMIN_HEALTH_NOTE(health, name, ...)                                                       \
+    admin_health_note(health, ADMIN_NOTE_##name, admin_note_##name __VA_OPT__(, ) __VA_ARGS__)
+void admin_health_note(struct admin_health *health, unsigned code, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 #endif /* TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H */

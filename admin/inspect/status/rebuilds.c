@@ -104,10 +104,6 @@ void admin_rebuilds_note_large(const struct admin_status *status, struct admin_h
             largest = size;
     }
     if (largest != NULL)
-        admin_health_note(health,
-                          "%u %s above 50 GB (shard %u has %s), so a rebuild takes long and may "
-                          "slow writes. %s and %s make shards smaller",
-                          count, count == 1 ? "shard is" : "shards are", largest->group,
-                          admin_bytes(largest->bytes).text, ADMIN_COMMAND("shard add"),
-                          ADMIN_COMMAND("rebalance"));
+        ADMIN_HEALTH_NOTE(health, SHARDS_LARGE, count, count == 1 ? "shard is" : "shards are",
+                          largest->group, admin_bytes(largest->bytes).text);
 }

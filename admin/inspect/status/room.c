@@ -46,19 +46,16 @@ static void repairs_judge(const struct survey *survey, struct admin_health *heal
     struct cluster_shortfall shortfall;
     cluster_shortfall_find(&survey->facts.facts, &shortfall);
     for (uint32_t at = 0; at < map->node_count && shortfall.count > 0; at++) {
-        struct admin_about about = admin_about_node(ADMIN_REPLACEMENT_BLOCKED, map->nodes[at].id);
+        struct admin_about about = admin_about_node(map->nodes[at].id);
         uint32_t count = 0;
         for (uint32_t g = 0; g < map->group_count; g++) {
             if (cluster_shortfall_has(&shortfall, map, g, about.node) && count++ == 0)
                 about.group = map->groups[g].id;
         }
         if (count > 0)
-            ADMIN_HEALTH_ADVISE(
-                health, about,
-                admin_text("the cluster cannot move %u %s from node %u to other nodes: %s", count,
-                           count == 1 ? "replica" : "replicas", about.node,
-                           admin_room_text(map, &shortfall).text),
-                ". ", "%s", ADMIN_ROOM_HELP);
+            ADMIN_HEALTH_ADD(health, about, BLOCKED_BY_ROOM, count,
+                             count == 1 ? "replica" : "replicas", about.node,
+                             admin_room_text(map, &shortfall).text);
     }
 }
 
@@ -79,11 +76,7 @@ static void moves_note(const struct admin_view *view, struct admin_health *healt
         const struct admin_node_report *report = view->reports[at];
         uint64_t missing = report == NULL ? 0 : report->moves_missing_bytes;
         if (missing > 0 && gets_vnodes(&view->map, report->node))
-            admin_health_note(
-                health,
-                "moves between shards wait: %s of room are missing on the disk of node %u, beside "
-                "the room for the vnodes themselves. Free space there, or run %s",
-                admin_bytes(missing).text, report->node, ADMIN_COMMAND("rebalance --cancel"));
+            ADMIN_HEALTH_NOTE(health, MOVES_LACK_ROOM, admin_bytes(missing).text, report->node);
     }
 }
 

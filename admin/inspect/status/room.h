@@ -12,9 +12,6 @@
 #include "admin/inspect/status/problems.h"
 #include "ring/plan/nodes/shortfall.h"
 
-#define ADMIN_ROOM_HELP                                                                            \
-    admin_text("Free space, enlarge disks, or run %s", ADMIN_COMMAND("node add ADDRESS")).text
-
 /* Finds the replicas that wait for room if the node with this id gives up all of its own. */
 void admin_room_without(const struct admin_view *view, uint32_t node,
                         struct cluster_shortfall *ret_shortfall);

@@ -89,7 +89,7 @@ void admin_verdict_print_all(const struct admin_verdict *verdict, FILE *out)
     if (health->left_out > 0)
         (void)fprintf(out, "  and %zu more\n", health->left_out);
     for (size_t i = 0; i < health->note_count; i++)
-        fprintf(out, "  note: %s\n", health->notes[i]);
+        fprintf(out, "  note: %s\n", health->notes[i].text);
     for (size_t i = 0; i < json_array_size(verdict->warnings); i++)
         fprintf(out, "  warning: %s\n", json_string_value(json_array_get(verdict->warnings, i)));
 }
@@ -98,7 +98,7 @@ void admin_verdict_print_all(const struct admin_verdict *verdict, FILE *out)
 
 struct line {
     struct admin_text words;
-    char code[48];                       /* " [node_silent]", or "". */
+    const char *code;                    /* Such as "node_silent". NULL: the line has none. */
     enum { REMARK, TITLE, DETAIL } part; /* A title has at least one detail after it. */
 };
 
@@ -112,7 +112,8 @@ static struct line *line_add(struct lines *lines)
     static struct line discarded;
     struct line *line = lines->count < LINES_MAX ? &lines->list[lines->count] : &discarded;
     lines->count++;
-    line->words.text[0] = line->code[0] = '\0';
+    line->words.text[0] = '\0';
+    line->code = NULL;
     line->part = REMARK;
     return line;
 }
@@ -159,10 +160,9 @@ static void effect_add(const struct admin_problem *problem, struct admin_text *t
 static void kind_add(const struct admin_verdict *verdict, const struct admin_problem_kind *kind,
                      bool is_effect, struct lines *lines)
 {
-    const struct admin_code_row *row = admin_code_row(kind->first.code);
     struct line *line = line_add(lines);
     line->part = DETAIL;
-    ADMIN_STORE(line->code, " [%s]", row->code);
+    line->code = admin_code_row(kind->first.code)->code;
     admin_text_add(&line->words, "%s", is_effect ? "as a result: " : "");
     if (kind->count > 1) {
         subjects_add(kind, &line->words);
@@ -174,9 +174,8 @@ static void kind_add(const struct admin_verdict *verdict, const struct admin_pro
     }
     admin_text_add(&line->words, "%s", kind->first.text);
     /* Before `init` no shard has a leader, and the advice of the codes is for a cluster that exists. */
-    const struct admin_text advice = admin_code_advice(kind->first.code);
     if (verdict->status->map != NULL && kind->first.advice_at == 0)
-        admin_text_add(&line->words, ". %.*s", (int)strlen(advice.text) - 1, advice.text);
+        admin_text_add(&line->words, ". %s", admin_code_advice(kind->first.code).text);
 }
 
 static void cause_add(const struct admin_verdict *verdict, const struct admin_cause *cause,
@@ -200,14 +199,14 @@ static void notes_add(const struct admin_health *health, struct lines *lines)
     for (size_t i = 0; i < health->note_count; i++) {
         size_t earlier = 0, later = 0;
         for (size_t j = 0; j < health->note_count; j++) {
-            bool is_like = strcmp(health->note_formats[i], health->note_formats[j]) == 0;
+            bool is_like = health->note_codes[i] == health->note_codes[j];
             earlier += is_like && j < i;
             later += is_like && j > i;
         }
         if (earlier > 0)
             continue;
         struct line *line = line_add(lines);
-        admin_text_add(&line->words, "note: %s", health->notes[i]);
+        admin_text_add(&line->words, "note: %s", health->notes[i].text);
         if (later > 0)
             admin_text_add(&line->words, " (and %zu more like it)", later);
     }
@@ -227,10 +226,15 @@ static void lines_find(const struct admin_verdict *verdict, struct lines *lines)
 
 /* ---- Fitting ---- */
 
+static struct admin_text tag_of(const struct line *line)
+{
+    return line->code == NULL ? admin_text("") : admin_text(" [%s]", line->code);
+}
+
 static void line_print(const struct line *line, struct admin_screen *screen)
 {
     admin_screen_text(screen, "%s%s%s", line->part == DETAIL ? "    " : "  ", line->words.text,
-                      line->code);
+                      tag_of(line).text);
 }
 
 static size_t rows_of(const struct admin_screen *screen, const struct line *line)
@@ -258,7 +262,7 @@ static void item_print(const struct line *head, const struct line *end, size_t r
     const size_t rows_max = screen->rows + rows;
     const struct line *first = head->part == TITLE ? head + 1 : head;
     if (rows_of(screen, head) + (first == head ? 0 : rows_of(screen, first)) > rows) {
-        short_print(head->words.text, first->code, screen);
+        short_print(head->words.text, tag_of(first).text, screen);
         return;
     }
     for (const struct line *line = head; line < end; line++) {

@@ -237,7 +237,7 @@ static void verdict_add(json_t *state, const struct admin_status *status)
         json_array_append_new(problems, problem_json(&health->problems[i]));
     /* Pacing has a card of its own. */
     for (size_t i = 0; i < health->note_count - health->pacing_note_count; i++)
-        json_array_append_new(notes, admin_console_text(health->notes[i]));
+        json_array_append_new(notes, admin_console_text(health->notes[i].text));
     for (size_t i = 0; i < json_array_size(verdict.warnings); i++)
         json_array_append_new(
             warnings, admin_console_text(json_string_value(json_array_get(verdict.warnings, i))));

@@ -216,10 +216,11 @@ static void print_problems(void)
     static const struct {
         const char *code, *meaning, *advice, *page, *link;
     } problems[] = {
+#define COMMAND(words) "`torc-admin " words "`"
 #define PROBLEM(name, code, severity, subject, title, meaning, advice, page, link, ...)            \
     {#code, (meaning), (advice), (page), (link)},
 #include "admin/inspect/status/problems.def"
-#undef PROBLEM
+#undef COMMAND
     };
     print_title("Problems");
     puts("`torc-admin status` gives each problem of a cluster one of the codes below. A code never "
@@ -228,7 +229,7 @@ static void print_problems(void)
          "problem in `status --json`, and null where they do not apply.\n"
          "[Monitoring](../run/monitoring.md#problems) says more.");
     for (size_t i = 0; i < COUNT(problems); i++)
-        printf("\n## %s\n\n%s\n\n**What to do:** %s See [%s](%s).\n", problems[i].code,
+        printf("\n## %s\n\n%s\n\n**What to do:** %s. See [%s](%s).\n", problems[i].code,
                problems[i].meaning, problems[i].advice, problems[i].link, problems[i].page);
 }
 

@@ -18,7 +18,7 @@ function rows(problems, sinceMs) {
     const isNew = advice !== "" && problems.findIndex((other) => other.advice === advice) === i;
     return el("div.finding", [
       el("p", [...sentence(`${text}.`), ownMs === sinceMs ? null : el("span.faint", ` Since ${clock(ownMs)}.`)]),
-      isNew ? el("p.advice", [el("strong", "What to do: "), ...sentence(advice.replace(/\.?$/, "."))]) : null,
+      isNew ? el("p.advice", [el("strong", "What to do: "), ...sentence(`${advice}.`)]) : null,
     ]);
   });
 }

@@ -93,8 +93,8 @@ Test(causes, each_problem_has_one_cause_even_if_all_codes_apply)
     for (int round = 0; round < 4; round++) {
         for (enum admin_code code = 0; code < ADMIN_CODE_COUNT; code++) {
             const struct admin_about about = {
-                .code = code, .node = 1, .lacks_node = round < 2, .is_outage = round % 2 == 0};
-            ADMIN_HEALTH_ADD(&health, about, "text");
+                .node = 1, .lacks_node = round < 2, .is_outage = round % 2 == 0};
+            admin_health_add(&health, about, admin_problem_quoted(code, false, "text"));
         }
     }
     admin_causes_find(&health, &machines, &causes);

@@ -137,7 +137,7 @@ Test(health, an_address_that_the_map_lacks_is_only_noted, .init = set_up)
         .address = "tcp://gone:7380", .reason = "does not answer", .failure = ADMIN_FAILURE_SILENT};
     admin_health_judge(&status, &health);
     cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
-    cr_assert_not_null(strstr(health.notes[0], "tcp://gone:7380 is no node of the cluster"));
+    cr_assert_not_null(strstr(health.notes[0].text, "tcp://gone:7380 is no node of the cluster"));
     /* The machine may even run again, with the keys from before a rotation. */
     status.nodes[NODES].reason = net_refusal_text(NET_REFUSAL_CLOSED);
     status.nodes[NODES].failure = ADMIN_FAILURE_CLOSED;
@@ -409,8 +409,8 @@ Test(health, paused_moves_are_noted, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
     cr_assert_eq(health.count, 0);
-    cr_assert_str_eq(health.notes[0], "moves between shards are paused, and 2 vnodes wait; "
-                                      "`torc-admin rebalance --resume` resumes them");
+    cr_assert_str_eq(health.notes[0].text, "moves between shards are paused, and 2 vnodes wait; "
+                                           "`torc-admin rebalance --resume` resumes them");
 }
 
 /* A copy that differs is a problem, and then no note advises to resume the moves. */
@@ -646,7 +646,7 @@ Test(health, a_level_that_all_nodes_could_leave_is_a_note, .init = set_up)
     reports[0].level_max = TORC_LEVEL_MAX;
     admin_health_judge(&status, &health);
     cr_assert(health.state == ADMIN_HEALTHY && health.note_count == 1);
-    cr_assert_not_null(strstr(health.notes[0], "`torc-admin upgrade`"));
+    cr_assert_not_null(strstr(health.notes[0].text, "`torc-admin upgrade`"));
     map.feature_level = TORC_LEVEL_MAX;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.note_count, 0);
@@ -672,7 +672,7 @@ static void expect_hint(const char *command)
 {
     admin_health_judge(&status, &health);
     cr_assert(health.state == ADMIN_HEALTHY && health.count == 0 && health.note_count == 1);
-    cr_assert_not_null(strstr(health.notes[0], command), "%s", health.notes[0]);
+    cr_assert_not_null(strstr(health.notes[0].text, command), "%s", health.notes[0].text);
 }
 
 Test(health, a_node_that_an_order_empties_gets_no_hint, .init = set_up)
@@ -689,7 +689,7 @@ Test(health, a_node_that_an_order_empties_gets_no_hint, .init = set_up)
     map_nodes(NODES + 1);
     map.order = order;
     admin_health_judge(&status, &health);
-    cr_assert_eq(health.note_count, 0, "%s", health.notes[0]);
+    cr_assert_eq(health.note_count, 0, "%s", health.notes[0].text);
     map.order.state = CLUSTER_ORDER_STOPPED;
     expect_hint("node 4 has no replicas");
 }

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/cli/command.h"
+
 static struct admin_problem list[ADMIN_PROBLEMS_MAX];
 static size_t count, left_out;
 
@@ -24,6 +26,8 @@ Test(problems, released_codes_stay)
         cr_assert_str_eq(row->manual + strlen("docs/reference/problems.md#"), row->code);
         cr_assert_null(strstr(admin_code_advice(code).text, "]("), "advice is plain text: %s",
                        row->code);
+        const struct admin_text advice = admin_code_advice(code);
+        cr_assert_neq(advice.text[strlen(advice.text) - 1], '.', "%s", row->code);
     }
     cr_assert_str_eq(
         all,
@@ -44,6 +48,29 @@ Test(problems, released_codes_stay)
         "standby_not_promotable standby_promoted standby_stuck "
         "state_calls_unseen state_damaged time_unknown transaction_old upgrade_needed "
         "users_unguarded writes_refused ");
+}
+
+/* A case has the code of its row. Its commands take arguments, and get the options of the run. */
+Test(problems, a_case_is_worded_from_its_row)
+{
+    admin_cluster_option_add("--dir", "d");
+    const struct admin_problem problem =
+        ADMIN_PROBLEM(NODE_ADDRESS_WRONG, 3U, "100%s", "b", 3U, "[::1]:7");
+    cr_assert_eq(problem.code, ADMIN_NODE_ADDRESS_WRONG);
+    cr_assert_str_eq(admin_text("%.*s", (int)problem.finding_size, problem.text).text,
+                     "node 3 runs at 100%s, but the cluster looks for it at b");
+    cr_assert_str_eq(problem.text + problem.advice_at,
+                     "if it has moved, run `torc-admin node address 3 '[::1]:7' --dir d`");
+    cr_assert_eq(ADMIN_PROBLEM(NO_LEADER, 1U).code, ADMIN_GROUP_LEADERLESS);
+    cr_assert_eq(ADMIN_PROBLEM(NO_LEADER, 1U).advice_at, 0);
+}
+
+Test(problems, a_finding_that_fills_the_text_leaves_no_advice_outside_it)
+{
+    const struct admin_text address = admin_text("%*s", 2 * ADMIN_TEXT_SIZE, "");
+    const struct admin_problem problem = ADMIN_PROBLEM(ROUTER_CUT_OFF, address.text);
+    cr_assert(problem.finding_size == ADMIN_TEXT_SIZE - 1 &&
+              problem.advice_at == problem.finding_size);
 }
 
 /* The causes of an outage come after its thousand effects, and are still listed. The order stays. */

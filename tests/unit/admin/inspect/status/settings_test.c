@@ -15,7 +15,7 @@ static const char *text_of(enum admin_code code, uint32_t node, const char *name
     sample_init(&sample);
     sample_report(&sample, 2, 1, &row);
     admin_health_clear(&health);
-    ADMIN_HEALTH_ADD(&health, admin_about_node(code, node), "bad");
+    admin_health_add(&health, admin_about_node(node), admin_problem_quoted(code, false, "bad"));
     admin_settings_blame(&sample.status, &health);
     cr_assert_str_eq(health.kinds[0].first.text, health.problems[0].text);
     return health.problems[0].text;

@@ -245,10 +245,11 @@ Test(show, json_has_the_details_of_problems, .init = set_up)
     json_t *expected = json_pack(
         "[{s:s, s:n, s:i, s:s, s:s, s:s, s:s}, {s:s, s:i, s:n, s:s, s:s, s:s, s:s}]", "code",
         "group_leaderless", "node", "group", 0, "health", "unavailable", "text", texts[0], "advice",
-        admin_code_advice(ADMIN_GROUP_LEADERLESS).text, "manual",
+        admin_text("%s.", admin_code_advice(ADMIN_GROUP_LEADERLESS).text).text, "manual",
         "docs/reference/problems.md#group_leaderless", "code", "node_slow", "node", 3, "group",
-        "health", "degraded", "text", texts[1], "advice", admin_code_advice(ADMIN_NODE_SLOW).text,
-        "manual", "docs/reference/problems.md#node_slow");
+        "health", "degraded", "text", texts[1], "advice",
+        admin_text("%s.", admin_code_advice(ADMIN_NODE_SLOW).text).text, "manual",
+        "docs/reference/problems.md#node_slow");
     json_object_update_new(json_array_get(expected, 0),
                            json_pack("{s:s, s:n}", "cause", "group_leaderless", "machine"));
     json_object_update_new(json_array_get(expected, 1),

@@ -29,28 +29,18 @@ static void draw(struct admin_progress *progress, uint64_t done)
     if (progress->total == 0)
         return;
     progress->drawn = progress->terminal;
-    char bar[BAR_WIDTH + 1];
-    struct admin_text left;
-    struct admin_text rate_text;
-    double rate = admin_speed_take(&progress->speed, done, admin_now_ms());
-    size_t filled = (size_t)(done * BAR_WIDTH / progress->total);
-    memset(bar, ' ', BAR_WIDTH);
-    memset(bar, '#', filled);
-    bar[BAR_WIDTH] = '\0';
-    uint64_t left_ms =
-        rate > 0 ? (uint64_t)((double)(progress->total - done) * 1000 / rate) : UINT64_MAX;
-    if (left_ms != UINT64_MAX)
-        left = admin_duration(left_ms);
-    else
-        left = admin_text("?");
-    if (rate > 0 && rate < 10)
-        rate_text = admin_text("%.2g", rate);
-    else
-        rate_text = admin_count((uint64_t)rate);
-    fprintf(progress->out, "%s%s %s%s%s%s  %s/s  %s left%s", progress->terminal ? "\r" : "",
-            progress->label, progress->terminal ? "[" : "", progress->terminal ? bar : "",
-            progress->terminal ? "] " : "", counts_text(progress, done).text, rate_text.text,
-            left.text, progress->terminal ? "\033[K" : "\n");
+    const double rate = admin_speed_take(&progress->speed, done, admin_now_ms());
+    const size_t filled = (size_t)(done * BAR_WIDTH / progress->total);
+    struct admin_text bar = admin_text("[%*s] ", BAR_WIDTH, "");
+    memset(bar.text + 1, '#', filled);
+    const struct admin_text left =
+        rate > 0 ? admin_duration((uint64_t)((double)(progress->total - done) * 1000 / rate))
+                 : admin_text("?");
+    const struct admin_text speed =
+        rate > 0 && rate < 10 ? admin_text("%.2g", rate) : admin_count((uint64_t)rate);
+    fprintf(progress->out, "%s%s %s%s  %s/s  %s left%s", progress->terminal ? "\r" : "",
+            progress->label, progress->terminal ? bar.text : "", counts_text(progress, done).text,
+            speed.text, left.text, progress->terminal ? "\033[K" : "\n");
     fflush(progress->out);
 }
 

@@ -108,12 +108,12 @@ struct admin_text admin_date(uint64_t unix_ms, const char *unknown)
     return date;
 }
 
-void admin_store_printable(char *field, size_t field_size, const char *text)
+struct admin_text admin_printable(const char *text)
 {
-    size_t size = 0;
-    for (; size + 1 < field_size && text[size] != '\0'; size++)
-        field[size] = (char)(text[size] >= ' ' && text[size] <= '~' ? text[size] : '?');
-    field[size] = '\0';
+    struct admin_text shown = admin_text("%s", text);
+    for (char *at = shown.text; *at != '\0'; at++)
+        *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');
+    return shown;
 }
 
 const char *admin_list_gap(size_t index, size_t count)

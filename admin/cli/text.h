@@ -41,8 +41,8 @@ void admin_append(char *field, size_t field_size, const char *format, ...)
 /* Takes the reason from a function that fails into a buffer, as those of lib/ do. Like errno, it must be used at once:
  * `if (net_key_file_read(path, admin_why, &pair) != TORC_OK) return admin_fail("%s", admin_why);` */
 extern thread_local char admin_why[ADMIN_TEXT_SIZE];
-/* Stores a text with '?' for all but printable ASCII. An object store's bytes are fit for neither a terminal nor JSON. */
-void admin_store_printable(char *field, size_t field_size, const char *text);
+/* Returns a text with '?' for all but printable ASCII. An object store's bytes are fit for neither a terminal nor JSON. */
+struct admin_text admin_printable(const char *text);
 
 /* In a function whose last parameters are `format, ...`: writes these into a buffer. The second form takes an array. */
 #define ADMIN_FORMAT_SIZED(buffer, size, format)                                                   \

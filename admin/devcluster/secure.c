@@ -160,25 +160,25 @@ int admin_secure_admit_router(const struct admin_dev *dev)
 
 bool admin_secure_ping(const struct admin_dev *dev, unsigned timeout_ms)
 {
-    char password[ADMIN_PASSWORD_SIZE], question[2 * ADMIN_PASSWORD_SIZE];
-    char text[TLS_TEXT_SIZE];
+    char password[ADMIN_PASSWORD_SIZE];
+    struct admin_text answer;
     struct admin_text ca_cert = admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT);
     (void)password_read(dev, password);
-    ADMIN_STORE(question, "*3\r\n$4\r\nAUTH\r\n$7\r\ndefault\r\n$%zu\r\n%s\r\n", strlen(password),
-                password);
+    const struct admin_text question = admin_text(
+        "*3\r\n$4\r\nAUTH\r\n$7\r\ndefault\r\n$%zu\r\n%s\r\n", strlen(password), password);
     (void)signal(SIGPIPE, SIG_IGN);
-    enum tls_probe_result result =
-        tls_probe(&(struct tls_probe){dev->port, ca_cert.text, question, timeout_ms}, text);
+    enum tls_probe_result result = tls_probe(
+        &(struct tls_probe){dev->port, ca_cert.text, question.text, timeout_ms}, answer.text);
     if (result == TLS_PROBE_REFUSED)
         printf("note: the router does not take a client that has only %s: %s\n", ca_cert.text,
-               text);
-    else if (base_starts_with(text, "-WRONGPASS"))
+               answer.text);
+    else if (base_starts_with(answer.text, "-WRONGPASS"))
         printf("note: %s/" ADMIN_SECURE_PASSWORD
                " no longer admits the user default; if you delete "
                "the file, the next `up` sets a new password\n",
                dev->dir);
-    return result == TLS_PROBE_REFUSED || base_starts_with(text, "-WRONGPASS") ||
-           base_starts_with(text, "+OK");
+    return result == TLS_PROBE_REFUSED || base_starts_with(answer.text, "-WRONGPASS") ||
+           base_starts_with(answer.text, "+OK");
 }
 
 void admin_secure_print_client(const struct admin_dev *dev, FILE *out)

@@ -440,12 +440,12 @@ pid_t admin_supervisor_start(const struct admin_supervisor_plan *plan, int lock_
     close(control_fd);
     close(lock_fd); /* The supervisor's copy of the descriptor keeps the lock. */
     close(pair[1]);
-    char report[PATH_MAX + 128] = "it exited before it had started anything";
-    ssize_t size = pid > 0 ? recv(pair[0], report, sizeof(report) - 1, 0) : 0;
+    struct admin_text report = {"it exited before it had started anything"};
+    ssize_t size = pid > 0 ? recv(pair[0], report.text, sizeof(report.text) - 1, 0) : 0;
     if (size > 0)
-        report[size] = '\0';
-    if (strcmp(report, "ok") != 0) {
-        admin_fail("the supervisor: %s", pid > 0 ? report : strerror(errno));
+        report.text[size] = '\0';
+    if (strcmp(report.text, "ok") != 0) {
+        admin_fail("the supervisor: %s", pid > 0 ? report.text : strerror(errno));
         if (pid > 0)
             waitpid(pid, NULL, 0);
         close(pair[0]);

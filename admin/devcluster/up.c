@@ -181,11 +181,11 @@ static bool is_set(const struct admin_texts *sets, const char *prefix)
 
 static int cluster_port_set(const struct up *up, struct admin_texts *router_sets)
 {
-    static char set[64];
+    static struct admin_text set;
     if (router_sets->count == ADMIN_TEXTS_MAX)
         return admin_refuse("--cluster-port counts as a --set, and there are too many");
-    ADMIN_STORE(set, "resp.cluster_listen=127.0.0.1:%u", (unsigned)up->cluster_port);
-    router_sets->items[router_sets->count++] = set;
+    set = admin_text("resp.cluster_listen=127.0.0.1:%u", (unsigned)up->cluster_port);
+    router_sets->items[router_sets->count++] = set.text;
     return 0;
 }
 

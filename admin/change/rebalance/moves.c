@@ -197,7 +197,7 @@ bool admin_moves_may_be_missing(const struct admin_status *status)
 static void leaders_add(const struct admin_status *status, const struct admin_moves *moves,
                         const struct admin_move *only, struct admin_reasons *reasons)
 {
-    char shards[256] = "";
+    struct admin_text shards = {""};
     size_t count = 0;
     if (admin_moves_may_be_missing(status))
         reason_add(reasons,
@@ -211,11 +211,11 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
         bool is_needed =
             only == NULL ? group_moves(moves, group) : only->from == group || only->to == group;
         if (is_needed)
-            ADMIN_APPEND(shards, "%s%u", count++ == 0 ? "" : ", ", group);
+            admin_text_add(&shards, "%s%u", count++ == 0 ? "" : ", ", group);
     }
     if (count > 0)
         reason_add(reasons, "%s %s %s no leader that serves; %s says what is wrong",
-                   count == 1 ? "shard" : "shards", shards, count == 1 ? "has" : "have",
+                   count == 1 ? "shard" : "shards", shards.text, count == 1 ? "has" : "have",
                    ADMIN_COMMAND("status"));
 }
 

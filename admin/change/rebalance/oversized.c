@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "admin/cli/json.h"
 #include "admin/cli/text.h"
 #include "admin/client/hot.h"
 #include "admin/client/key_sizes.h"
@@ -13,25 +12,24 @@ enum {
     PAGES_MAX = 40,
     MANY_KEYS = 24,
     NAME_BYTES_SHOWN = 64,
-    VNODE_PARTS = 32, /* A key with a smaller part of its vnode's bytes is not worth naming. */
+    NAME_SIZE_MAX = 120, /* With the escapes. */
+    VNODE_PARTS = 32,    /* A key with a smaller part of its vnode's bytes is not worth naming. */
 };
 
 /* ---- Choosing ---- */
 
-static void name_write(struct base_bytes key, char ret_name[ADMIN_PLAN_NAME_SIZE])
+static struct admin_text name_of(struct base_bytes key)
 {
-    struct base_bytes tag = ring_tag(key);
-    json_t *escaped = admin_json_escaped(
+    const struct base_bytes tag = ring_tag(key);
+    const struct admin_text name = admin_escaped(
         base_bytes_of(tag.data, tag.size < NAME_BYTES_SHOWN ? tag.size : NAME_BYTES_SHOWN));
-    const char *text = json_string_value(escaped);
-    bool is_cut = tag.size > NAME_BYTES_SHOWN || strlen(text) > ADMIN_PLAN_NAME_SIZE - 8;
-    admin_store(ret_name, ADMIN_PLAN_NAME_SIZE, tag.size < key.size ? "{%.*s%s}" : "%.*s%s",
-                ADMIN_PLAN_NAME_SIZE - 8, text, is_cut ? "..." : "");
-    json_decref(escaped);
+    bool is_cut = tag.size > NAME_BYTES_SHOWN || strlen(name.text) > NAME_SIZE_MAX;
+    return admin_text(tag.size < key.size ? "{%.*s%s}" : "%.*s%s", NAME_SIZE_MAX, name.text,
+                      is_cut ? "..." : "");
 }
 
 bool admin_oversized_pick(const struct admin_weighed_key *keys, size_t count, uint64_t weight_min,
-                          char ret_name[ADMIN_PLAN_NAME_SIZE])
+                          struct admin_text *ret_name)
 {
     uint64_t total = 0;
     for (size_t i = 0; i < count; i++)
@@ -46,7 +44,7 @@ bool admin_oversized_pick(const struct admin_weighed_key *keys, size_t count, ui
             }
         }
         if (weight >= total - weight && (weight >= weight_min || members >= MANY_KEYS)) {
-            name_write(keys[i].name, ret_name);
+            *ret_name = name_of(keys[i].name);
             return true;
         }
     }
@@ -59,7 +57,7 @@ bool admin_oversized_pick(const struct admin_weighed_key *keys, size_t count, ui
  * on any page. If no key stands out by load, the tag with the most keys has it. */
 static bool name_find(struct admin_key_page *page, struct admin_caller *caller,
                       const struct admin_status *status, const struct admin_name_question *question,
-                      char ret_name[ADMIN_PLAN_NAME_SIZE])
+                      struct admin_text *ret_name)
 {
     bool by_load = question->by == CLUSTER_BY_LOAD;
     uint64_t weight_min = by_load ? (question->keys + 1) / 2 : question->bytes / VNODE_PARTS;
@@ -69,7 +67,7 @@ static bool name_find(struct admin_key_page *page, struct admin_caller *caller,
     const struct base_bytes hot =
         by_load ? admin_hot_key(caller, address, page->vnode) : base_bytes_of(NULL, 0);
     if (hot.size > 0) {
-        name_write(hot, ret_name);
+        *ret_name = name_of(hot);
         return true;
     }
     struct admin_weighed_key keys[ADMIN_KEY_PAGE_MAX];
@@ -86,7 +84,7 @@ static bool name_find(struct admin_key_page *page, struct admin_caller *caller,
 }
 
 bool admin_vnode_name(const struct admin_status *status, const struct admin_name_question *question,
-                      char ret_name[ADMIN_PLAN_NAME_SIZE])
+                      struct admin_text *ret_name)
 {
     struct admin_caller *caller = admin_caller_new(&status->cluster);
     struct admin_key_page page = {.shard = question->shard, .vnode = question->vnode};
@@ -106,6 +104,6 @@ void admin_oversized_name(const struct admin_status *status, struct admin_plan *
                                                      .keys = plan->data[vnode].keys,
                                                      .bytes = plan->data[vnode].bytes,
                                                      .pages_max = PAGES_MAX};
-        (void)admin_vnode_name(status, &question, plan->oversized_names[i]);
+        (void)admin_vnode_name(status, &question, &plan->oversized_names[i]);
     }
 }

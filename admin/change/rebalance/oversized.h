@@ -22,7 +22,7 @@ struct admin_name_question {
 /* Names one vnode. Leaves `ret_name` alone if no hash tag or key stands out. Returns false if the leader has
  * not answered. */
 bool admin_vnode_name(const struct admin_status *status, const struct admin_name_question *question,
-                      char ret_name[ADMIN_PLAN_NAME_SIZE]);
+                      struct admin_text *ret_name);
 
 struct admin_weighed_key {
     struct base_bytes name;
@@ -32,6 +32,6 @@ struct admin_weighed_key {
 /* Finds the hash tag, or key without one, that has at least half of the weight of all keys. It must also have
  * `weight_min`, or dozens of keys. Writes it as "{tag}" or "key", with escapes. Returns false if there is none. */
 bool admin_oversized_pick(const struct admin_weighed_key *keys, size_t count, uint64_t weight_min,
-                          char ret_name[ADMIN_PLAN_NAME_SIZE]);
+                          struct admin_text *ret_name);
 
 #endif /* TORC_ADMIN_CHANGE_REBALANCE_OVERSIZED_H */

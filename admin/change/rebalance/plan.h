@@ -18,8 +18,6 @@
 #include "ring/plan/vnodes/balancer.h"
 #include "ring/plan/vnodes/planner.h"
 
-enum { ADMIN_PLAN_NAME_SIZE = 128 };
-
 struct admin_plan_data {
     uint64_t keys, bytes;
     uint64_t load; /* As ring_usage_load. */
@@ -62,7 +60,7 @@ struct admin_plan {
     uint32_t changes; /* Vnodes whose target differs from the one in the map. */
     struct ring_balance_result balance; /* All zero in a plan by vnodes. */
     /* The hash tag or key of each oversized vnode, if admin_oversized_name has found it. */
-    char oversized_names[RING_OVERSIZED_MAX][ADMIN_PLAN_NAME_SIZE];
+    struct admin_text oversized_names[RING_OVERSIZED_MAX];
     struct admin_plan_speed speed;
 };
 

@@ -81,7 +81,7 @@ static uint32_t oversized_listed(const struct admin_plan *plan)
 
 static void oversized_print(const struct admin_plan *plan, uint32_t at, FILE *out)
 {
-    const char *name = plan->oversized_names[at];
+    const char *name = plan->oversized_names[at].text;
     uint32_t vnode = plan->balance.oversized[at];
     const struct admin_plan_shard *shard = admin_plan_shard(plan, plan->targets[vnode]);
     struct admin_plan_data data = plan->data[vnode], then = admin_plan_then(shard);
@@ -219,7 +219,7 @@ static json_t *oversized_json(const struct admin_plan *plan)
     json_t *vnodes = json_array();
     for (uint32_t i = 0; i < oversized_listed(plan); i++) {
         uint32_t v = plan->balance.oversized[i];
-        const char *name = plan->oversized_names[i];
+        const char *name = plan->oversized_names[i].text;
         ADMIN_JSON_APPEND(vnodes, "vnode", v, "shard", plan->targets[v], "bytes",
                           plan->data[v].bytes, "load",
                           admin_json_number(plan->knows_load, plan->data[v].load), "name",

@@ -24,21 +24,18 @@ enum { RANGES_SHOWN_MAX = 48, RANGES_IN_A_LINE = 8 };
         ADMIN_COMMAND("explain KEY"))                                                              \
         .text
 
-const char *admin_recover_list(const uint32_t *ids, size_t count, const char *separator,
-                               char text[ADMIN_RECOVER_LIST_SIZE])
+struct admin_text admin_recover_list(const uint32_t *ids, size_t count)
 {
-    TORC_ASSERT(count <= CLUSTER_GROUPS_MAX);
-    text[0] = '\0';
+    struct admin_text list = {""};
     for (size_t i = 0; i < count; i++)
-        admin_append(text, ADMIN_RECOVER_LIST_SIZE, "%s%u", i > 0 ? separator : "", ids[i]);
-    return text;
+        admin_text_add(&list, "%s%u", i > 0 ? "," : "", ids[i]);
+    return list;
 }
 
 static void list_print(const char *title, const uint32_t *ids, size_t count, FILE *out)
 {
-    static char text[ADMIN_RECOVER_LIST_SIZE];
-    if (count > 0)
-        fprintf(out, "%s%s\n", title, admin_recover_list(ids, count, ", ", text));
+    for (size_t i = 0; i < count; i++)
+        fprintf(out, "%s%u%s", i == 0 ? title : ", ", ids[i], i + 1 == count ? "\n" : "");
 }
 
 /* Ends a line of a table. The date leaves the milliseconds out, which only makes it earlier. */

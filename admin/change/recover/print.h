@@ -10,10 +10,8 @@
 #include "admin/client/recovery/plan.h"
 #include "lib/access/record.h"
 
-enum { ADMIN_RECOVER_LIST_SIZE = CLUSTER_GROUPS_MAX * sizeof("4294967295, ") };
-/* Writes at most CLUSTER_GROUPS_MAX ids with the separator, which has at most two bytes. Returns `text`. */
-const char *admin_recover_list(const uint32_t *ids, size_t count, const char *separator,
-                               char text[ADMIN_RECOVER_LIST_SIZE]);
+/* Returns "1,2,3", as an option takes it. */
+struct admin_text admin_recover_list(const uint32_t *ids, size_t count);
 
 void admin_recover_plan_print(const struct admin_recover_plan *plan, FILE *out);
 json_t *admin_recover_plan_json(const struct admin_recover_plan *plan);

@@ -91,7 +91,6 @@ static int read_wish(struct command *command)
 /* Prints the command that carries the plan out. */
 static void print_next(const struct command *command, const struct admin_recover_plan *plan)
 {
-    static char lost[ADMIN_RECOVER_LIST_SIZE], empty[ADMIN_RECOVER_LIST_SIZE];
     struct admin_text silence = {""};
     if (command->silence_ms != SILENCE_MS)
         silence = admin_text(" --silence %s", admin_duration_word(command->silence_ms).text);
@@ -100,10 +99,10 @@ static void print_next(const struct command *command, const struct admin_recover
            "  %s\n",
            ADMIN_COMMAND("recover --lost %s%s%s%s --apply %08x",
                          plan->lost_count > 0
-                             ? admin_recover_list(plan->lost, plan->lost_count, ",", lost)
+                             ? admin_recover_list(plan->lost, plan->lost_count).text
                              : command->lost_names.items[0],
                          command->wish.empty_count > 0 ? " --empty " : "",
-                         admin_recover_list(command->empty, command->wish.empty_count, ",", empty),
+                         admin_recover_list(command->empty, command->wish.empty_count).text,
                          silence.text, plan->id));
 }
 

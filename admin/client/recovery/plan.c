@@ -9,8 +9,8 @@
 
 enum {
     LINK_SILENCE_MS_MAX =
-        5000, /* Between survivors. Nodes send a pulse several times in this time. */
-    LIST_SIZE = 512,
+        5000,        /* Between survivors. Nodes send a pulse several times in this time. */
+    LIST_SIZE = 501, /* The refusal has a list of shards twice, and must fit into a text. */
 };
 
 const char *admin_recover_refusal_code(enum admin_recover_refusal refusal)
@@ -185,8 +185,8 @@ bool admin_recover_plan_choose(const struct admin_recover_survey *survey,
                                const struct admin_recover_wish *wish,
                                struct admin_recover_plan *plan)
 {
-    char list[LIST_SIZE] = "";
-    size_t added[CLUSTER_MAP_NODES_MAX] = {0}, size = 0;
+    struct admin_text list = {""};
+    size_t added[CLUSTER_MAP_NODES_MAX] = {0};
     bool lacks_consent = false;
     for (struct admin_recover_group *group = plan->groups; group < plan->groups + plan->group_count;
          group++) {
@@ -200,9 +200,8 @@ bool admin_recover_plan_choose(const struct admin_recover_survey *survey,
         if (!group->is_empty || group->id == CLUSTER_PLACEMENT_GROUP)
             continue;
         lacks_consent |= !contains(wish->empty, wish->empty_count, group->id);
-        if (size + sizeof(",4294967295") <= sizeof(list))
-            size += (size_t)snprintf(list + size, sizeof(list) - size, "%s%u", size > 0 ? "," : "",
-                                     group->id);
+        if (strlen(list.text) < LIST_SIZE)
+            admin_text_add(&list, "%s%u", list.text[0] != '\0' ? "," : "", group->id);
     }
     return !lacks_consent ||
            admin_fail_with(
@@ -210,7 +209,7 @@ bool admin_recover_plan_choose(const struct admin_recover_survey *survey,
                "no survivor has a usable replica of shard %s. To keep the keys there, bring one of "
                "the nodes back with its data, or restore a backup into a new cluster. To give up "
                "all keys there, add --empty %s",
-               list, list);
+               list.text, list.text);
 }
 
 /* ---- The plan ---- */

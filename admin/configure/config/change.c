@@ -195,7 +195,7 @@ static void print_outcome(const struct run *run)
     admin_config_notes_find(&run->view.status, &notes);
     for (size_t i = 0; i < notes.count; i++) {
         if (is_edited(run, notes.names[i]))
-            fprintf(run->out, "%s\n", notes.texts[i]);
+            fprintf(run->out, "%s\n", notes.texts[i].text);
     }
     fflush(run->out);
 }

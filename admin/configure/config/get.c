@@ -154,7 +154,7 @@ static void print_text(const struct admin_view *view, const struct question *que
     }
     admin_config_notes_find(&view->status, &notes);
     for (size_t i = 0; i < notes.count; i++)
-        printf("%s%s\n", i == 0 ? "\n" : "", notes.texts[i]);
+        printf("%s%s\n", i == 0 ? "\n" : "", notes.texts[i].text);
 }
 
 int admin_config_get_main(int argc, char **argv)

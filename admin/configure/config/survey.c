@@ -117,7 +117,7 @@ static void note_row(const struct admin_config_processes *all, size_t first, enu
     if (subject.count == 0 || notes->count == ADMIN_CONFIG_NOTES_MAX)
         return;
     notes->names[notes->count] = row->name;
-    ADMIN_STORE(notes->texts[notes->count++], "%s", note_text(all, finding, &subject, row).text);
+    notes->texts[notes->count++] = note_text(all, finding, &subject, row);
 }
 
 static void find_notes(const struct admin_config_processes *all, struct admin_config_notes *notes)
@@ -177,7 +177,7 @@ json_t *admin_config_json(const struct admin_status *status)
         ADMIN_JSON_SET(stored, admin_config_all(program), values);
     }
     for (size_t i = 0; i < notes.count; i++)
-        json_array_append_new(texts, json_string(notes.texts[i]));
+        json_array_append_new(texts, json_string(notes.texts[i].text));
     for (size_t i = 0; i < all.count; i++)
         json_array_append_new(processes, process_json(&all.list[i]));
     json_t *json = ADMIN_JSON("version", all.stored.version, "stored", stored, "notes", texts,

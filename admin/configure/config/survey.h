@@ -16,7 +16,7 @@ enum { ADMIN_CONFIG_NOTES_MAX = 32 };
 struct admin_config_notes { /* Sentences without a full stop, the most urgent first. */
     size_t count;
     const char *names[ADMIN_CONFIG_NOTES_MAX]; /* The setting of each. Borrowed from the status. */
-    char texts[ADMIN_CONFIG_NOTES_MAX][ADMIN_TEXT_SIZE];
+    struct admin_text texts[ADMIN_CONFIG_NOTES_MAX];
 };
 
 void admin_config_notes_find(const struct admin_status *status,

@@ -1,7 +1,7 @@
 #include "admin/data/backup/extract_keys.h"
 
+#include "admin/cli/report.h"
 #include "admin/data/backup/parts.h"
-#include "lib/base/log.h"
 #include "ring/token.h"
 
 static enum torc_status page_get(void *context, uint64_t id, uint64_t number,
@@ -21,7 +21,6 @@ static bool take_part(void *context, const struct admin_record *part)
 static bool take_collection(struct admin_extracted_keys *keys, const struct admin_record *record)
 {
     static struct admin_text flaw;
-    char name[96];
     unsigned bits = keys->vnode_bits;
     keys->pages_token =
         ring_token(record->key, bits) & ~(UINT64_MAX >> bits); /* The vnode's first. */
@@ -33,8 +32,7 @@ static bool take_collection(struct admin_extracted_keys *keys, const struct admi
     flaw = admin_text(
         "the collection %s in database %u is damaged, or its restore has not ended; delete "
         "that key",
-        base_log_quote(name, sizeof(name), (const char *)key.name.data, key.name.size),
-        key.database);
+        admin_quoted(key.name, 96).text, key.database);
     keys->flaw = flaw.text;
     return false;
 }

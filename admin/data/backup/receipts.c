@@ -22,8 +22,8 @@ void admin_receipts_add(struct admin_receipts *receipts, struct base_key key)
 {
     if (receipts->count++ > 0)
         return;
-    ADMIN_STORE(receipts->example, "\"%.200s\" in database %u", admin_escaped(key.name).text,
-                key.database);
+    receipts->example =
+        admin_text("\"%.200s\" in database %u", admin_escaped(key.name).text, key.database);
 }
 
 bool admin_receipts_report(const struct admin_receipts *receipts)
@@ -33,6 +33,6 @@ bool admin_receipts_report(const struct admin_receipts *receipts)
                    "Workers may never have got those elements, and this command leaves them out. "
                    "Use a backup from 10 s after the workers have stopped. Or restore the whole "
                    "backup into a cluster with pop_receipts=on, which puts the elements back",
-                   admin_count(receipts->count).text, receipts->example);
+                   admin_count(receipts->count).text, receipts->example.text);
     return receipts->count > 0;
 }

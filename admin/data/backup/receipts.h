@@ -11,7 +11,7 @@
 
 struct admin_receipts { /* Empty: all zero. */
     uint64_t count;
-    char example[256]; /* The key of the first one, for the message. */
+    struct admin_text example; /* The key of the first one, for the message. */
 };
 
 /* Whether the record begins a receipt. *ret_key is then the key of the pop, and borrows from the record. */

@@ -180,27 +180,22 @@ static void plan_fini(struct plan *plan)
     access_record_fini(&plan->backup);
 }
 
-enum {
-    NAMES_SIZE =
-        LISTED_MAX * (4 * ADMIN_ESCAPED_SIZE_MAX + 2) + sizeof(" and 18446744073709551615 more")
-};
-
-/* Lists the users of `record` that `other` lacks, without `default`. Returns whether there are any. */
-static bool list_lacking(const struct access_record *record, const struct access_record *other,
-                         char names[NAMES_SIZE])
+/* Lists the users of `record` that `other` lacks, without `default`. */
+static struct admin_text list_lacking(const struct access_record *record,
+                                      const struct access_record *other)
 {
+    struct admin_text names = {""};
     size_t count = 0;
-    names[0] = '\0';
     for (size_t i = 0; i < record->user_count; i++) {
         const struct base_bytes name = record->users[i].name;
         if (acl_name_is_default(name) || access_record_find_user(other, name) != NULL ||
             count++ >= LISTED_MAX)
             continue;
-        admin_append(names, NAMES_SIZE, "%s%s", count == 1 ? "" : ", ", admin_escaped(name).text);
+        admin_text_add(&names, "%s%s", count == 1 ? "" : ", ", admin_escaped(name).text);
     }
     if (count > LISTED_MAX)
-        admin_append(names, NAMES_SIZE, " and %zu more", count - LISTED_MAX);
-    return count > 0;
+        admin_text_add(&names, " and %zu more", count - LISTED_MAX);
+    return names;
 }
 
 static void plan_print(const struct plan *plan, const struct admin_backup_users *wish, FILE *out)
@@ -215,14 +210,15 @@ static void plan_print(const struct plan *plan, const struct admin_backup_users 
         [REFUSES_PASSWORD] = "The user default is off in the backup, so the profile's password "
                              "stops working. --keep-users avoids that.",
     };
-    char names[NAMES_SIZE];
-    bool adds = list_lacking(&plan->backup, &plan->present, names);
+    const struct admin_text added = list_lacking(&plan->backup, &plan->present);
+    const struct admin_text deleted = list_lacking(&plan->present, &plan->backup);
+    const bool adds = added.text[0] != '\0';
     if (plan->changes_nothing) {
         fputs("The cluster keeps its users, passwords and rights.\n", out);
         if (adds)
             fprintf(out,
                     "Only the backup has these users, and --replace-users brings them back: %s.\n",
-                    names);
+                    added.text);
         return;
     }
     bool is_newest = !wish->replaces && wish->read_newest != NULL;
@@ -232,10 +228,10 @@ static void plan_print(const struct plan *plan, const struct admin_backup_users 
     if (wish->replaces || (adds && !is_newest))
         admin_harm(ADMIN_IS_DOUBTFUL,
                    "Users, passwords and rights that were revoked since the backup work again%s%s.",
-                   adds ? ". Check these users: " : "", names);
-    if (list_lacking(&plan->present, &plan->backup, names))
+                   adds ? ". Check these users: " : "", added.text);
+    if (deleted.text[0] != '\0')
         admin_harm(ADMIN_INTERRUPTS_CLIENTS,
-                   "These users are deleted, and their clients locked out: %s.", names);
+                   "These users are deleted, and their clients locked out: %s.", deleted.text);
 }
 
 int admin_backup_users_describe(const struct admin_backup_users *wish,

@@ -19,7 +19,6 @@ enum {
     IMPORT_RATE = 10 * MIB,
     TRANSFER_START_S = 10, /* The source waits for more replicas, and forks. */
     OUTAGE_S = 60,         /* The backlog should last through a restart of the tool. */
-    NAMES_SIZE = 512,
     COMMAND_NAME_SIZE_MAX = 128,
 };
 
@@ -51,10 +50,9 @@ static uint64_t figure(struct base_bytes info, const char *name)
     return number < FIGURE_MAX ? number : FIGURE_MAX;
 }
 
-static void name_add(char names[NAMES_SIZE], struct base_bytes name)
+static void name_add(struct admin_text *names, struct base_bytes name)
 {
-    admin_append(names, NAMES_SIZE, "%s%s", names[0] != '\0' ? ", " : "",
-                 admin_source_show(name).text);
+    admin_text_add(names, "%s%s", names->text[0] != '\0' ? ", " : "", admin_source_show(name).text);
 }
 
 static enum torc_status text_get(struct examination *exam, const char *command,
@@ -89,7 +87,7 @@ static void role_check(struct examination *exam, struct base_bytes info)
 
 static void data_check(struct examination *exam, struct base_bytes info)
 {
-    char modules[NAMES_SIZE] = "", databases[NAMES_SIZE] = "";
+    struct admin_text modules = {""}, databases = {""};
     struct base_bytes name, value, policy = admin_source_info_text(info, "maxmemory_policy");
     for (struct base_bytes rest = info; admin_source_info_next(&rest, &name, &value);) {
         struct base_bytes module = admin_source_info_part(value, "name");
@@ -97,26 +95,26 @@ static void data_check(struct examination *exam, struct base_bytes info)
         /* These two are part of the server. The check of the commands notices vector sets. */
         if (base_slice_is(name, "module") && !base_slice_is(module, "lua") &&
             !base_slice_is(module, "vectorset"))
-            name_add(modules, module);
+            name_add(&modules, module);
         if (base_slice_skip(&name, "db") && base_number_read_unsigned(name, &database) &&
             base_number_read_unsigned(admin_source_info_part(value, "keys"), &keys)) {
             exam->keys += keys < FIGURE_MAX ? keys : FIGURE_MAX;
             if (database >= exam->checks->database_count &&
                 (exam->checks->is_excluded == NULL ||
                  !exam->checks->is_excluded(exam->checks->context, database)))
-                name_add(databases, name);
+                name_add(&databases, name);
         }
     }
-    if (databases[0] != '\0')
+    if (databases.text[0] != '\0')
         find(exam, "databases", true,
              "torc has the databases 0 to %" PRIu64 ", but the source has keys in these: %s. Move "
              "or delete those keys, or leave them out with --exclude-database.",
-             exam->checks->database_count - 1, databases);
-    if (modules[0] != '\0')
+             exam->checks->database_count - 1, databases.text);
+    if (modules.text[0] != '\0')
         find(exam, "modules", false,
              "The source has loaded modules: %s. torc takes neither their values nor their "
              "commands.",
-             modules);
+             modules.text);
     if (figure(info, "maxmemory") != 0 && policy.size > 0 && !base_slice_is(policy, "noeviction"))
         find(exam, "eviction", false,
              "The source evicts keys (maxmemory-policy %s). torc evicts none, so after the move "
@@ -160,7 +158,7 @@ static bool is_write(struct admin_source_reply reply)
 
 static enum torc_status commands_check(struct examination *exam)
 {
-    char writes[NAMES_SIZE] = "";
+    struct admin_text writes = {""};
     struct base_bytes name, value;
     enum torc_status status = text_get(exam, "INFO commandstats", &exam->kept);
     struct base_bytes stats = base_builder_bytes(&exam->kept);
@@ -180,7 +178,7 @@ static enum torc_status commands_check(struct examination *exam)
                                            name};
         status = admin_source_call(exam->link, words, 3, &reply);
         if (status == TORC_OK && is_write(reply))
-            name_add(writes, name);
+            name_add(&writes, name);
     }
     if (!admin_source_is_answered(status))
         return status;
@@ -188,12 +186,12 @@ static enum torc_status commands_check(struct examination *exam)
         find(exam, "commands_unchecked", false, "The source's commands were not checked: %s.",
              admin_source_link_error(exam->link).text);
     /* The statistics do not say whether the writes went to excluded keys. */
-    if (writes[0] != '\0')
+    if (writes.text[0] != '\0')
         find(exam, "commands", exam->checks->is_excluded == NULL,
              "The source has run writes that torc lacks: %s. The next such write would stop the "
              "import, unless its key is excluded. If the application no longer sends them, run "
              "CONFIG RESETSTAT on the source.",
-             writes);
+             writes.text);
     return TORC_OK;
 }
 

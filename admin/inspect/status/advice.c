@@ -107,9 +107,8 @@ struct admin_text admin_advice_forget(const struct admin_router *router)
 
 /* Lists the machines with routers that have nodes too, or those that have none. False: they cannot all be named. */
 static bool hosts_write(const struct admin_machines *machines, bool with_nodes,
-                        char hosts[HOSTS_SIZE])
+                        struct admin_text *hosts)
 {
-    hosts[0] = '\0';
     for (const struct admin_machine *machine = machines->list;
          machine < machines->list + machines->count; machine++) {
         size_t at = 0;
@@ -123,31 +122,31 @@ static bool hosts_write(const struct admin_machines *machines, bool with_nodes,
             address =
                 machines->of_node[i] == machine ? machines->status->nodes[i].address : address;
         const struct admin_text host = ssh_host(address);
-        if (host.text[0] == '\0' || strlen(hosts) + strlen(host.text) + 2 > HOSTS_SIZE)
+        if (host.text[0] == '\0' || strlen(hosts->text) + strlen(host.text) + 2 > HOSTS_SIZE)
             return false;
-        admin_append(hosts, HOSTS_SIZE, " %s", host.text);
+        admin_text_add(hosts, " %s", host.text);
     }
     return true;
 }
 
 struct admin_text admin_advice_renew(const struct admin_machines *machines)
 {
-    char hosts[2][HOSTS_SIZE];
+    struct admin_text hosts[2] = {};
     struct admin_pod pod;
     if (is_in_pods(&pod))
         return admin_text(
             "put a new certificate into the routers' Secret (docs/run/kubernetes.md)");
-    if (admin_keys_profile() == NULL || !hosts_write(machines, true /* with_nodes */, hosts[0]) ||
-        !hosts_write(machines, false /* with_nodes */, hosts[1]))
+    if (admin_keys_profile() == NULL || !hosts_write(machines, true /* with_nodes */, &hosts[0]) ||
+        !hosts_write(machines, false /* with_nodes */, &hosts[1]))
         return admin_text("run %s, and give the new invite to torc-setup on each machine",
                           ADMIN_COMMAND("cluster cert"));
     struct admin_text text = admin_text("run %s", ADMIN_COMMAND("cluster cert"));
     /* The full invite has the cluster key, which a machine without nodes must never get. */
     for (size_t i = 0; i < 2; i++) {
-        if (hosts[i][0] != '\0')
+        if (hosts[i].text[0] != '\0')
             admin_text_add(&text,
                            ", then `for host in%s; do ssh $host sudo torc-setup <%s/%s; done`",
-                           hosts[i], profile_word().text, i == 0 ? "invite" : "invite-router");
+                           hosts[i].text, profile_word().text, i == 0 ? "invite" : "invite-router");
     }
     return text;
 }

@@ -30,7 +30,7 @@ struct tool {
     uint64_t silent_ms;                     /* Without a report: the longest uptime of a node. */
     bool has_point;
     uint64_t lag_ms;
-    char phase[ADMIN_TEXT_SIZE], trouble[ADMIN_TEXT_SIZE];
+    struct admin_text phase, trouble;
 };
 
 static struct tool tool_of(const struct admin_status *status, enum admin_tool kind,
@@ -45,8 +45,8 @@ static struct tool tool_of(const struct admin_status *status, enum admin_tool ki
     tool.has_point = tool.report->point != 0;
     if (tool.has_point && unix_ms > tool.report->point_ms)
         tool.lag_ms = unix_ms - tool.report->point_ms;
-    admin_store_printable(tool.phase, sizeof(tool.phase), tool.report->phase);
-    admin_store_printable(tool.trouble, sizeof(tool.trouble), tool.report->trouble);
+    tool.phase = admin_printable(tool.report->phase);
+    tool.trouble = admin_printable(tool.report->trouble);
     return tool;
 }
 
@@ -107,7 +107,7 @@ static struct admin_text work_text(const struct tool *tool)
     if (missing > 0)
         admin_text_add(&text, "; %s %s an image", admin_count(missing).text,
                        missing == 1 ? "vnode needs" : "vnodes need");
-    if (tool->trouble[0] != '\0')
+    if (tool->trouble.text[0] != '\0')
         admin_text_add(&text, "; the last try failed");
     return text;
 }
@@ -147,35 +147,32 @@ static void history_show(const struct tool *tool, const char *archive, struct ad
 
 struct promotion {
     bool is_known;
-    char obstacle[ADMIN_TEXT_SIZE]; /* "": there is none. */
+    struct admin_text obstacle; /* "": there is none. */
 };
 
 /* The loader notices a shard without a leader only after some time. Loaders before version 0.20 report nothing. */
 static struct promotion promotion_of(const struct admin_status *status, const struct tool *tool)
 {
-    struct promotion promotion = {.is_known = true};
     if (is_superseded(status->map))
-        return (struct promotion){true, "its own standby was promoted"};
+        return (struct promotion){true, {"its own standby was promoted"}};
     const struct cluster_map_group *leaderless = admin_status_leaderless(status);
-    if (leaderless != NULL) {
-        ADMIN_STORE(promotion.obstacle, "shard %u has no leader", leaderless->id);
-        return promotion;
-    }
+    if (leaderless != NULL)
+        return (struct promotion){true, admin_text("shard %u has no leader", leaderless->id)};
     if (tool->report == NULL || tool->silent_ms >= SILENT_MS)
         return (struct promotion){.is_known = false};
     switch (tool->report->promotion) {
     case ADMIN_PROMOTION_POSSIBLE:
-        return promotion;
+        return (struct promotion){.is_known = true};
     case ADMIN_PROMOTION_NO_POINT:
-        return (struct promotion){true, "it has no point"};
+        return (struct promotion){true, {"it has no point"}};
     case ADMIN_PROMOTION_LOADS_IMAGES:
-        return (struct promotion){true, "it is loading images"};
+        return (struct promotion){true, {"it is loading images"}};
     case ADMIN_PROMOTION_BETWEEN_POINTS:
-        return (struct promotion){true, "it is between two points"};
+        return (struct promotion){true, {"it is between two points"}};
     case ADMIN_PROMOTION_CLOCKS_BEHIND:
-        ADMIN_STORE(promotion.obstacle, "the clocks of the source's shards are %s ahead of its own",
-                    admin_duration(tool->report->promotion_wait_ms).text);
-        return promotion;
+        return (struct promotion){
+            true, admin_text("the clocks of the source's shards are %s ahead of its own",
+                             admin_duration(tool->report->promotion_wait_ms).text)};
     default:
         return (struct promotion){.is_known = false};
     }
@@ -185,9 +182,9 @@ static void standby_show(const struct admin_status *status, const struct tool *t
                          struct admin_screen *screen)
 {
     const struct promotion promotion = promotion_of(status, tool);
-    const char *verdict = !promotion.is_known             ? ""
-                          : promotion.obstacle[0] == '\0' ? "; can be promoted"
-                                                          : "; cannot be promoted now: ";
+    const char *verdict = !promotion.is_known                  ? ""
+                          : promotion.obstacle.text[0] == '\0' ? "; can be promoted"
+                                                               : "; cannot be promoted now: ";
     const char *state = is_paused(status->map) ? "paused, clients may read" : "following";
     if (is_superseded(status->map))
         admin_screen_text(screen, "standby:  closed; its own standby was promoted");
@@ -202,7 +199,7 @@ static void standby_show(const struct admin_status *status, const struct tool *t
         admin_screen_text(screen, "standby:  %s; at point %" PRIu64 " of %s, %s behind%s%s%s",
                           state, tool->report->point, admin_date(tool->report->point_ms, "?").text,
                           admin_duration(tool->lag_ms).text, work_text(tool).text, verdict,
-                          promotion.obstacle);
+                          promotion.obstacle.text);
 }
 
 /* The source may have been written since the report. */
@@ -222,10 +219,10 @@ static void import_show(const struct tool *tool, const char *source, struct admi
         admin_screen_text(screen, "import:   from %s; no report from a follower", source);
         return;
     }
-    const char *state = strcmp(tool->phase, WIRE_PHASE_APPLYING) != 0 ? tool->phase
-                        : !import_catches_up(tool)                    ? "not catching up"
-                        : import_lag_ms(tool) < IMPORT_CLOSE_MS       ? "caught up"
-                                                                      : "catching up";
+    const char *state = strcmp(tool->phase.text, WIRE_PHASE_APPLYING) != 0 ? tool->phase.text
+                        : !import_catches_up(tool)                         ? "not catching up"
+                        : import_lag_ms(tool) < IMPORT_CLOSE_MS            ? "caught up"
+                                                                           : "catching up";
     admin_screen_text(screen, "import:   from %s; %s, %s and %s behind", source, state,
                       admin_bytes(tool->report->lag_bytes).text,
                       admin_duration(import_lag_ms(tool)).text);
@@ -250,13 +247,6 @@ void admin_history_show(const struct admin_status *status, uint64_t unix_ms,
 
 /* ---- For programs ---- */
 
-static json_t *printable_json(const char *text)
-{
-    char copy[ADMIN_TEXT_SIZE];
-    admin_store_printable(copy, sizeof(copy), text);
-    return json_string(copy);
-}
-
 static json_t *tool_json(const struct tool *tool)
 {
     static const struct admin_tool_report none;
@@ -268,8 +258,8 @@ static json_t *tool_json(const struct tool *tool)
                       admin_json_number(is_known, report->age_ms), "interval_ms",
                       admin_json_number(report->interval_ms != 0, report->interval_ms),
                       "vnodes_missing", admin_json_number(is_known, report->vnodes_missing),
-                      "phase", admin_json_label(tool->phase), "trouble",
-                      admin_json_label(tool->trouble));
+                      "phase", admin_json_label(tool->phase.text), "trouble",
+                      admin_json_label(tool->trouble.text));
 }
 
 static json_t *history_json(const struct admin_status *status, uint64_t unix_ms)
@@ -277,7 +267,7 @@ static json_t *history_json(const struct admin_status *status, uint64_t unix_ms)
     const struct cluster_map_settings *settings = &status->map->settings;
     const struct tool tool = tool_of(status, ADMIN_TOOL_RECORDER, unix_ms);
     json_t *json = tool_json(&tool);
-    ADMIN_JSON_SET(json, "archive", printable_json(settings->archive), "oldest_ms",
+    ADMIN_JSON_SET(json, "archive", admin_printable(settings->archive).text, "oldest_ms",
                    tool.has_point ? admin_json_number(true, tool.report->oldest_ms) : json_null());
     uint64_t keep_ms = tool.report != NULL ? tool.report->keep_ms : 0;
     uint64_t damaged_count = tool.report != NULL ? tool.report->damaged_objects : 0;
@@ -298,8 +288,9 @@ static json_t *standby_json(const struct admin_status *status, uint64_t unix_ms)
     json_t *json = tool_json(&tool);
     const struct promotion promotion = promotion_of(status, &tool);
     ADMIN_JSON_SET(json, "promotable",
-                   promotion.is_known ? json_boolean(promotion.obstacle[0] == '\0') : json_null(),
-                   "promotion_obstacle", admin_json_label(promotion.obstacle), "paused",
+                   promotion.is_known ? json_boolean(promotion.obstacle.text[0] == '\0')
+                                      : json_null(),
+                   "promotion_obstacle", admin_json_label(promotion.obstacle.text), "paused",
                    is_paused(status->map));
     return json;
 }
@@ -308,12 +299,13 @@ static json_t *import_json(const struct admin_status *status, uint64_t unix_ms)
 {
     const struct tool tool = tool_of(status, ADMIN_TOOL_IMPORT, unix_ms);
     const bool is_known = tool.report != NULL;
-    return ADMIN_JSON("source", printable_json(status->map->settings.loading), "lag_bytes",
+    return ADMIN_JSON("source", admin_printable(status->map->settings.loading).text, "lag_bytes",
                       admin_json_number(is_known, is_known ? tool.report->lag_bytes : 0), "lag_ms",
                       admin_json_number(is_known, is_known ? import_lag_ms(&tool) : 0),
                       "catches_up", json_boolean(is_known && import_catches_up(&tool)),
                       "report_age_ms", admin_json_number(is_known, tool.silent_ms), "phase",
-                      admin_json_label(tool.phase), "trouble", admin_json_label(tool.trouble));
+                      admin_json_label(tool.phase.text), "trouble",
+                      admin_json_label(tool.trouble.text));
 }
 
 void admin_history_json_add(json_t *json, const struct admin_status *status, uint64_t unix_ms)
@@ -343,7 +335,7 @@ static enum state state_of(const struct tool *tool)
     if (tool->report == NULL) /* All nodes have just started. */
         return WELL;
     /* One failed try, as during an election, is no problem yet. */
-    if (tool->trouble[0] != '\0' && (!tool->has_point || is_late(tool, 0)))
+    if (tool->trouble.text[0] != '\0' && (!tool->has_point || is_late(tool, 0)))
         return STUCK;
     if (!tool->has_point)
         return INCOMPLETE;
@@ -363,8 +355,8 @@ static struct admin_text delay_text(const struct tool *tool)
     struct admin_text text = work_text(tool);
     if (tool->silent_ms >= QUIET_MS)
         admin_text_add(&text, "; no recorder has reported %s", silence_text(tool).text);
-    else if (tool->phase[0] != '\0')
-        admin_text_add(&text, "; the recorder is %s", tool->phase);
+    else if (tool->phase.text[0] != '\0')
+        admin_text_add(&text, "; the recorder is %s", tool->phase.text);
     return text;
 }
 
@@ -375,11 +367,11 @@ static bool archive_judge(const struct tool *tool, const char *archive, struct a
     if (report == NULL || state_of(tool) == MISSING)
         return false;
     if (report->is_damaged) {
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(), ARCHIVE_DAMAGED, tool->trouble);
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), ARCHIVE_DAMAGED, tool->trouble.text);
         return true;
     }
     if (report->is_unreadable && state_of(tool) != STUCK) {
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(), ARCHIVE_UNREADABLE, tool->trouble);
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), ARCHIVE_UNREADABLE, tool->trouble.text);
         return true;
     }
     if (report->damaged_objects > 0)
@@ -401,7 +393,7 @@ static void recorder_judge(const struct tool *tool, const char *archive,
             ADMIN_HEALTH_ADD(health, about, RECORDER_MISSING, silence_text(tool).text, archive);
         break;
     case STUCK:
-        ADMIN_HEALTH_ADD(health, about, RECORDER_STUCK, tool->trouble);
+        ADMIN_HEALTH_ADD(health, about, RECORDER_STUCK, tool->trouble.text);
         break;
     case INCOMPLETE:
         ADMIN_HEALTH_ADD(health, about, HISTORY_INCOMPLETE, work_text(tool).text);
@@ -452,11 +444,11 @@ static void standby_judge(const struct admin_status *status, const struct tool *
     else if (state == MISSING)
         ADMIN_HEALTH_ADD(health, about, STANDBY_LOADER_MISSING, silence_text(tool).text);
     else if (state == STUCK)
-        ADMIN_HEALTH_ADD(health, about, STANDBY_STUCK, tool->trouble);
+        ADMIN_HEALTH_ADD(health, about, STANDBY_STUCK, tool->trouble.text);
     else if (state == INCOMPLETE)
         ADMIN_HEALTH_ADD(health, about, STANDBY_INCOMPLETE, work_text(tool).text);
-    else if (promotion.obstacle[0] != '\0')
-        ADMIN_HEALTH_ADD(health, about, STANDBY_NOT_PROMOTABLE, promotion.obstacle);
+    else if (promotion.obstacle.text[0] != '\0')
+        ADMIN_HEALTH_ADD(health, about, STANDBY_NOT_PROMOTABLE, promotion.obstacle.text);
     else if (state == LATE && !paused)
         ADMIN_HEALTH_ADD(health, about, STANDBY_BEHIND, admin_duration(tool->lag_ms).text,
                          work_text(tool).text);
@@ -479,10 +471,10 @@ static void trust_note(const struct admin_status *status, const struct tool *too
 
 static void import_judge(const struct tool *tool, struct admin_health *health)
 {
-    if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase, WIRE_PHASE_STOPPED) != 0)
+    if (tool->silent_ms >= SILENT_MS && strcmp(tool->phase.text, WIRE_PHASE_STOPPED) != 0)
         ADMIN_HEALTH_ADD(health, admin_about_cluster(), FOLLOWER_MISSING, silence_text(tool).text);
-    else if (tool->trouble[0] != '\0')
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(), FOLLOWER_STUCK, tool->trouble);
+    else if (tool->trouble.text[0] != '\0')
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), FOLLOWER_STUCK, tool->trouble.text);
 }
 
 void admin_history_judge(const struct admin_status *status, uint64_t unix_ms,

@@ -199,7 +199,7 @@ static void settings_print(const struct admin_status *status, FILE *out)
     static struct admin_config_notes notes;
     admin_config_notes_find(status, &notes);
     for (size_t i = 0; i < notes.count; i++)
-        fprintf(out, "settings: %s\n", notes.texts[i]);
+        fprintf(out, "settings: %s\n", notes.texts[i].text);
 }
 
 void admin_status_print(const struct admin_status *status, FILE *out)

@@ -20,13 +20,13 @@ static bool percent_of(const struct admin_status *status, uint32_t *ret_percent)
 
 struct admin_text admin_status_progress_bar(const struct admin_status *status)
 {
-    char cells[CELLS + 1] = "";
+    struct admin_text bar = {"["};
     uint32_t percent;
     if (!percent_of(status, &percent))
         return admin_text("");
     for (uint32_t i = 0; i < CELLS; i++)
-        cells[i] = i < percent * CELLS / 100 ? '#' : '-';
-    return admin_text("[%s] %u %%", cells, percent);
+        admin_text_add(&bar, i < percent * CELLS / 100 ? "#" : "-");
+    return admin_text("%s] %u %%", bar.text, percent);
 }
 
 void admin_status_progress_show(const struct admin_status *status, struct admin_screen *screen)

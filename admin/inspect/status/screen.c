@@ -6,7 +6,7 @@
 
 #include "admin/cli/report.h"
 
-enum { INDENT = 4, ROW_SIZE = 1024 };
+enum { INDENT = 4 };
 
 struct admin_screen admin_screen_of(FILE *out)
 {
@@ -66,14 +66,14 @@ void admin_screen_item(struct admin_screen *screen, const char *label, const cha
 
 void admin_screen_row(struct admin_screen *screen, const char *format, ...)
 {
-    char row[ROW_SIZE];
-    ADMIN_FORMAT(row, format);
-    size_t size = strlen(row);
-    while (size > 0 && row[size - 1] == ' ')
+    struct admin_text row;
+    ADMIN_FORMAT(row.text, format);
+    size_t size = strlen(row.text);
+    while (size > 0 && row.text[size - 1] == ' ')
         size--;
     bool is_cut = size > screen->columns;
     if (screen->out != NULL)
-        (void)fprintf(screen->out, "%.*s%s", (int)(is_cut ? screen->columns - 3 : size), row,
+        (void)fprintf(screen->out, "%.*s%s", (int)(is_cut ? screen->columns - 3 : size), row.text,
                       is_cut ? "..." : "");
     admin_screen_gap(screen);
 }

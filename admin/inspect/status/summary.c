@@ -146,7 +146,7 @@ static void settings_print(const struct admin_config_notes *notes, size_t count_
 {
     for (size_t i = 0; i < notes->count && i < count_max; i++) {
         bool is_last = i + 1 == count_max && notes->count > count_max;
-        admin_screen_text(screen, "settings: %s%s", notes->texts[i],
+        admin_screen_text(screen, "settings: %s%s", notes->texts[i].text,
                           is_last ? admin_text("; %s shows more", ADMIN_COMMAND("config get")).text
                                   : "");
     }

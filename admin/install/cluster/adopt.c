@@ -11,7 +11,6 @@
 #include "admin/client/target.h"
 #include "admin/install/cluster/commands.h"
 #include "admin/install/cluster/files.h"
-#include "lib/base/log.h"
 #include "lib/base/whole_file.h"
 #include "ring/cluster/addresses.h"
 #include "lib/net/address.h"
@@ -34,9 +33,7 @@ static void key_print(const char *change, const struct access_key *key)
 
 static void user_print(const char *change, const struct access_user *user)
 {
-    char name[4 * ACCESS_USER_NAME_SIZE_MAX + 8];
-    printf("  %suser %s\n", change,
-           base_log_quote(name, sizeof(name), (const char *)user->name.data, user->name.size));
+    printf("  %suser %s\n", change, admin_quoted(user->name, ADMIN_TEXT_SIZE).text);
 }
 
 /* ---- Adopting ---- */

@@ -304,12 +304,12 @@ static int check_certificate(const struct plan *plan, uint64_t *ret_expiry_ms)
     enum admin_setup_outcome of_key = plan->files[ADMIN_INVITE_TLS_KEY].outcome;
     enum admin_setup_outcome of_cert = plan->files[ADMIN_INVITE_TLS_CERT].outcome;
     const char *host = plan->wishes->host;
-    char text[TLS_TEXT_SIZE];
+    struct admin_text why;
     if (of_key == ADMIN_SETUP_KEPT || of_cert == ADMIN_SETUP_KEPT)
         return 0;
     /* A pair that the machine has already must not keep the operator from repairing a node. */
     bool is_new = of_key == ADMIN_SETUP_WRITTEN || of_cert == ADMIN_SETUP_WRITTEN;
-    struct tls_context *fresh = admin_review_load(plan->invite, "invite", text);
+    struct tls_context *fresh = admin_review_load(plan->invite, "invite", why.text);
     struct comparison both;
     compare(plan->machine, plan->invite, &both);
     if (is_new && fresh != NULL && keep_newer_certificate(plan, &both, fresh)) {
@@ -317,10 +317,10 @@ static int check_certificate(const struct plan *plan, uint64_t *ret_expiry_ms)
         return 0;
     }
     int code = 0;
-    if (is_new && (fresh == NULL || !admin_review_is_usable(fresh, text)))
+    if (is_new && (fresh == NULL || !admin_review_is_usable(fresh, why.text)))
         code = admin_refuse("routers cannot serve with the invite's certificate, so nothing was "
                             "changed: %s. %s and `cluster invite` write new invites",
-                            text, ADMIN_COMMAND("cluster cert"));
+                            why.text, ADMIN_COMMAND("cluster cert"));
     else if (is_new)
         code = compare_certificates(plan, &both, fresh);
     if (code == 0 && fresh != NULL)

@@ -262,7 +262,7 @@ static void settings_add(json_t *state, const struct admin_status *status)
     json_t *texts = json_array();
     admin_config_notes_find(status, &notes);
     for (size_t i = 0; i < notes.count; i++)
-        json_array_append_new(texts, admin_console_text(notes.texts[i]));
+        json_array_append_new(texts, admin_console_text(notes.texts[i].text));
     ADMIN_JSON_SET(state, "settings", texts);
 }
 

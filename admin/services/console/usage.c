@@ -24,7 +24,7 @@ json_t *admin_console_usage_names(const struct admin_status *status,
     struct admin_figure *largest = admin_figures_top(figures->vnodes, figures->vnode_count,
                                                      CLUSTER_BY_SIZE, NAMED_MAX, &count);
     for (size_t i = 0; i < count; i++) {
-        char name[ADMIN_PLAN_NAME_SIZE] = "";
+        struct admin_text name = {""};
         const struct admin_name_question question = {.vnode = largest[i].vnode,
                                                      .shard = largest[i].shard,
                                                      .by = CLUSTER_BY_SIZE,
@@ -32,10 +32,11 @@ json_t *admin_console_usage_names(const struct admin_status *status,
                                                      .bytes = largest[i].usage.bytes,
                                                      .pages_max = 1};
         /* Each further question to a silent node would hold the reports up. */
-        if (!admin_vnode_name(status, &question, name))
+        if (!admin_vnode_name(status, &question, &name))
             break;
-        if (name[0] != '\0')
-            ADMIN_JSON_SET(names, admin_text("%u", question.vnode).text, admin_console_text(name));
+        if (name.text[0] != '\0')
+            ADMIN_JSON_SET(names, admin_text("%u", question.vnode).text,
+                           admin_console_text(name.text));
     }
     free(largest);
     return names;

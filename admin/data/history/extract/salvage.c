@@ -1,11 +1,10 @@
 #include "admin/data/history/extract/salvage.h"
 
-#include "admin/cli/text.h"
+#include "admin/cli/report.h"
 #include "admin/data/history/check/finding.h"
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
 #include "lib/base/key.h"
-#include "lib/base/log.h"
 
 enum {
     /* Finding the vnodes that lost points have changed takes hundreds of requests, so it is done only so often. */
@@ -15,7 +14,6 @@ enum {
 void admin_history_losses_add_key(struct admin_history_losses *losses, struct base_bytes key,
                                   const char *reason)
 {
-    char name[256];
     struct admin_text loss;
     const struct base_key read = base_key_read(key);
     if (read.kind == BASE_KEY_PAGE || read.kind == BASE_KEY_TABLE || read.kind == BASE_KEY_FLUSH)
@@ -23,10 +21,8 @@ void admin_history_losses_add_key(struct admin_history_losses *losses, struct ba
     if (read.kind == BASE_KEY_CODE)
         loss = admin_text("a script, or the functions, %s", reason);
     else
-        loss = admin_text(
-            "the key %s in database %u %s",
-            base_log_quote(name, sizeof(name), (const char *)read.name.data, read.name.size),
-            read.database, reason);
+        loss = admin_text("the key %s in database %u %s", admin_quoted(read.name, 256).text,
+                          read.database, reason);
     losses->keys++;
     losses->tell(losses->context, loss.text);
 }

@@ -15,7 +15,7 @@ Test(survey, local_values_get_a_note_only_if_they_differ)
         sample_report(&sample, node, 1, &row);
     admin_config_notes_find(&sample.status, &notes);
     cr_assert_eq(notes.count, 1);
-    cr_assert_str_eq(notes.texts[0],
+    cr_assert_str_eq(notes.texts[0].text,
                      "log.level: debug from a local file only on nodes 1, 2, 3 and 1 more");
     sample_report(&sample, SAMPLE_NODES, 1, &row);
     admin_config_notes_find(&sample.status, &notes);
@@ -33,7 +33,7 @@ Test(survey, a_process_with_older_settings_gets_no_note)
     sample_report(&sample, 2, 2, &row);
     admin_config_notes_find(&sample.status, &notes);
     cr_assert_eq(notes.count, 1);
-    cr_assert_str_eq(notes.texts[0], "log.level: warn awaits a restart of node 2");
+    cr_assert_str_eq(notes.texts[0].text, "log.level: warn awaits a restart of node 2");
 }
 
 Test(survey, a_status_without_a_map_has_json)

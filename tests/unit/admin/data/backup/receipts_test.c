@@ -16,7 +16,7 @@ Test(admin_receipts, only_the_first_part_begins_a_receipt)
     cr_assert_not(admin_receipts_report(&receipts));
     cr_assert(admin_receipt_read(&record, &key));
     admin_receipts_add(&receipts, key);
-    cr_assert_str_eq(receipts.example, "\"queue\" in database 3");
+    cr_assert_str_eq(receipts.example.text, "\"queue\" in database 3");
     cr_assert(admin_receipts_report(&receipts));
 
     record.key = base_key_read(record.key).name;

@@ -5,10 +5,10 @@
 
 struct admin_text admin_decision_text(const struct cluster_decision *decision)
 {
-    char sentence[CLUSTER_DECISION_TEXT_SIZE];
+    struct admin_text sentence;
     return admin_text("decision %u at %s: %s", decision->number,
                       admin_date(decision->time_ms, "an unknown time").text,
-                      cluster_format_decision(decision, sentence));
+                      cluster_format_decision(decision, sentence.text));
 }
 
 static json_t *ratio_json(uint32_t per_mille)
@@ -31,14 +31,14 @@ static json_t *figures_json(const struct cluster_decision *decision, bool has_nu
 
 json_t *admin_decision_json(const struct cluster_decision *decision)
 {
-    char sentence[CLUSTER_DECISION_TEXT_SIZE];
+    struct admin_text sentence;
     return figures_json(decision, true /* has_number */,
-                        cluster_format_decision(decision, sentence));
+                        cluster_format_decision(decision, sentence.text));
 }
 
 json_t *admin_recommendation_json(const struct cluster_decision *decision)
 {
-    char sentence[CLUSTER_DECISION_TEXT_SIZE];
+    struct admin_text sentence;
     return figures_json(decision, false /* has_number */,
-                        cluster_format_recommendation(decision, sentence));
+                        cluster_format_recommendation(decision, sentence.text));
 }

@@ -108,11 +108,11 @@ struct admin_text admin_date(uint64_t unix_ms, const char *unknown)
     return date;
 }
 
-struct admin_text admin_printable(const char *text)
+struct admin_text admin_printable(struct base_bytes bytes)
 {
-    struct admin_text shown = admin_text("%s", text);
-    for (char *at = shown.text; *at != '\0'; at++)
-        *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');
+    struct admin_text shown = {""};
+    for (size_t i = 0; i < bytes.size && i + 1 < sizeof(shown.text); i++)
+        shown.text[i] = (char)(bytes.data[i] >= ' ' && bytes.data[i] <= '~' ? bytes.data[i] : '?');
     return shown;
 }
 

@@ -41,8 +41,9 @@ void admin_append(char *field, size_t field_size, const char *format, ...)
 /* Takes the reason from a function that fails into a buffer, as those of lib/ do. Like errno, it must be used at once:
  * `if (net_key_file_read(path, admin_why, &pair) != TORC_OK) return admin_fail("%s", admin_why);` */
 extern thread_local char admin_why[ADMIN_TEXT_SIZE];
-/* Returns a text with '?' for all but printable ASCII. An object store's bytes are fit for neither a terminal nor JSON. */
-struct admin_text admin_printable(const char *text);
+/* Returns the bytes with '?' for all but printable ASCII. Those of another program are fit for neither a terminal nor JSON. */
+struct admin_text admin_printable(struct base_bytes bytes);
+#define ADMIN_PRINTABLE(string) admin_printable(base_bytes_text(string)).text
 
 /* In a function whose last parameters are `format, ...`: writes these into a buffer. The second form takes an array. */
 #define ADMIN_FORMAT_SIZED(buffer, size, format)                                                   \

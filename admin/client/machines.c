@@ -36,8 +36,7 @@ static struct draft *draft_named(struct search *search, const char *name, const 
 {
     struct draft *added = &search->drafts[search->count];
     *added = (struct draft){.machine.zone = zone, .position = search->count};
-    for (size_t i = 0; name[i] != '\0' && i + 1 < CLUSTER_HOST_SIZE; i++)
-        added->machine.name[i] = (char)(name[i] >= ' ' && name[i] <= '~' ? name[i] : '?');
+    ADMIN_STORE(added->machine.name, "%s", ADMIN_PRINTABLE(name));
     struct draft *draft = search->drafts;
     while (strcmp(draft->machine.name, added->machine.name) != 0)
         draft++;

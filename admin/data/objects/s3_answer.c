@@ -101,11 +101,11 @@ static bool take_of_error(void *context, const char *path, const char *text)
     if (base_starts_with(path, wrapper))
         path += strlen(wrapper);
     if (strcmp(path, "/Error/Code") == 0)
-        ADMIN_STORE(error->code, "%s", admin_printable(text).text);
+        ADMIN_STORE(error->code, "%s", ADMIN_PRINTABLE(text));
     else if (strcmp(path, "/Error/Message") == 0)
-        ADMIN_STORE(error->message, "%s", admin_printable(text).text);
+        ADMIN_STORE(error->message, "%s", ADMIN_PRINTABLE(text));
     else if (strcmp(path, "/Error/Region") == 0)
-        ADMIN_STORE(error->region, "%s", admin_printable(text).text);
+        ADMIN_STORE(error->region, "%s", ADMIN_PRINTABLE(text));
     return true;
 }
 

@@ -52,10 +52,8 @@ void admin_holdings_refuse_library(struct admin_holdings *holdings, struct base_
                                            .name = name.size > 0 ? name : base_bytes_text("?")});
     if (lacking->example_count == place)
         return;
-    struct admin_example *example = &lacking->examples[place];
-    size_t size = why.size < sizeof(example->why) ? why.size : sizeof(example->why) - 1;
-    for (size_t i = 0; i < size; i++) /* A library chooses the text of its own error. */
-        example->why[i] = (char)(why.data[i] >= ' ' && why.data[i] <= '~' ? why.data[i] : '?');
+    /* A library chooses the text of its own error. */
+    ADMIN_STORE(lacking->examples[place].why, "%s", admin_printable(why).text);
 }
 
 static void key_add(struct admin_holdings *holdings, const struct rdb_entry *entry)

@@ -143,10 +143,6 @@ bool admin_source_text_has(struct base_bytes text, const char *part)
 
 struct admin_text admin_source_show(struct base_bytes text)
 {
-    struct admin_text shown = {""};
-    size_t size = text.size < ADMIN_SOURCE_SHOWN_SIZE ? text.size : ADMIN_SOURCE_SHOWN_SIZE - 1;
-    for (size_t i = 0; i < size; i++)
-        shown.text[i] = (char)(text.data[i] >= ' ' && text.data[i] <= '~' ? text.data[i] : '?');
-    shown.text[size] = '\0';
-    return shown;
+    text.size = text.size < ADMIN_SOURCE_SHOWN_SIZE ? text.size : ADMIN_SOURCE_SHOWN_SIZE - 1;
+    return admin_printable(text);
 }

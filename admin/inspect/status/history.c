@@ -45,8 +45,8 @@ static struct tool tool_of(const struct admin_status *status, enum admin_tool ki
     tool.has_point = tool.report->point != 0;
     if (tool.has_point && unix_ms > tool.report->point_ms)
         tool.lag_ms = unix_ms - tool.report->point_ms;
-    tool.phase = admin_printable(tool.report->phase);
-    tool.trouble = admin_printable(tool.report->trouble);
+    tool.phase = admin_printable(base_bytes_text(tool.report->phase));
+    tool.trouble = admin_printable(base_bytes_text(tool.report->trouble));
     return tool;
 }
 
@@ -267,7 +267,7 @@ static json_t *history_json(const struct admin_status *status, uint64_t unix_ms)
     const struct cluster_map_settings *settings = &status->map->settings;
     const struct tool tool = tool_of(status, ADMIN_TOOL_RECORDER, unix_ms);
     json_t *json = tool_json(&tool);
-    ADMIN_JSON_SET(json, "archive", admin_printable(settings->archive).text, "oldest_ms",
+    ADMIN_JSON_SET(json, "archive", ADMIN_PRINTABLE(settings->archive), "oldest_ms",
                    tool.has_point ? admin_json_number(true, tool.report->oldest_ms) : json_null());
     uint64_t keep_ms = tool.report != NULL ? tool.report->keep_ms : 0;
     uint64_t damaged_count = tool.report != NULL ? tool.report->damaged_objects : 0;
@@ -299,7 +299,7 @@ static json_t *import_json(const struct admin_status *status, uint64_t unix_ms)
 {
     const struct tool tool = tool_of(status, ADMIN_TOOL_IMPORT, unix_ms);
     const bool is_known = tool.report != NULL;
-    return ADMIN_JSON("source", admin_printable(status->map->settings.loading).text, "lag_bytes",
+    return ADMIN_JSON("source", ADMIN_PRINTABLE(status->map->settings.loading), "lag_bytes",
                       admin_json_number(is_known, is_known ? tool.report->lag_bytes : 0), "lag_ms",
                       admin_json_number(is_known, is_known ? import_lag_ms(&tool) : 0),
                       "catches_up", json_boolean(is_known && import_catches_up(&tool)),

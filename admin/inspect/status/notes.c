@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "admin/cli/command.h"
 #include "admin/cli/json.h"
 #include "admin/client/machines.h"
 #include "admin/client/map.h"

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 
-#include "admin/cli/command.h"
 #include "lib/base/minmax.h"
 #include "ring/plan/nodes/repair.h"
 

@@ -7,7 +7,6 @@
 
 #include <jansson.h>
 
-#include "admin/cli/command.h"
 #include "admin/client/view.h"
 #include "admin/inspect/status/problems.h"
 #include "ring/plan/nodes/shortfall.h"

@@ -110,10 +110,7 @@ static void name_make(const struct recorder_order *order, char name[CLUSTER_SOUR
     else
         admin_store(name, CLUSTER_SOURCE_SIZE, "...%.*s (%08" PRIx32 ")", (int)TAIL_SIZE,
                     whole + size - TAIL_SIZE, (uint32_t)base_hash(base_bytes_text(whole)));
-    for (char *at = name; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~')
-            *at = '?';
-    }
+    admin_store(name, CLUSTER_SOURCE_SIZE, "%s", ADMIN_PRINTABLE(name));
 }
 
 /* Without its state, the recorder cannot tell whose archive this is. The head of some point still can. */

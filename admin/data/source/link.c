@@ -177,6 +177,7 @@ enum torc_status admin_source_link_refusal(struct admin_source_link *link, const
                                            struct base_bytes text)
 {
     struct base_bytes rest = text, code = base_slice_split(&rest, ' ');
+    const enum admin_source_error error = admin_source_error_of(text);
     if (base_slice_is(code, "NOAUTH"))
         return ADMIN_FAIL_AS(TORC_DENIED, &link->error,
                              "wants a password. Give it by --source-password-file, "
@@ -191,13 +192,12 @@ enum torc_status admin_source_link_refusal(struct admin_source_link *link, const
             TORC_DENIED, &link->error,
             "does not allow the user to run %s. Grant the right there: ACL SETUSER <user> +%s%s",
             command, command,
-            strstr(command, "subscribe") != NULL       ? " allchannels"
-            : admin_source_text_has(rest, "to access") ? " %R~*" /* It lacks keys. */
-            : strcmp(command, "psync") == 0            ? " +replconf"
-            : strcmp(command, "replconf") == 0         ? " +psync"
-                                                       : "");
-    if (admin_source_text_has(rest, "unknown command") ||
-        admin_source_text_has(rest, "unknown subcommand"))
+            strstr(command, "subscribe") != NULL ? " allchannels"
+            : error == ADMIN_SOURCE_KEYS_DENIED  ? " %R~*"
+            : strcmp(command, "psync") == 0      ? " +replconf"
+            : strcmp(command, "replconf") == 0   ? " +psync"
+                                                 : "");
+    if (error == ADMIN_SOURCE_NO_COMMAND)
         return ADMIN_FAIL_AS(TORC_UNSUPPORTED, &link->error,
                              "has no command %s: it is renamed or disabled", command);
     return ADMIN_FAIL_AS(TORC_CONDITION, &link->error, "answers %s with an error: %s", command,
@@ -353,9 +353,9 @@ static enum torc_status log_in(struct admin_source_link *link)
     enum torc_status status = admin_source_call(link, words, count, &reply);
     if (status != TORC_CONDITION && status != TORC_UNSUPPORTED)
         return status;
-    if (admin_source_text_has(reply.text, "max number of clients"))
+    if (admin_source_error_of(reply.text) == ADMIN_SOURCE_CLIENTS_FULL)
         return ADMIN_FAIL_AS(TORC_BUSY, &link->error, "has reached its limit of clients");
-    if (admin_source_text_has(reply.text, "without any password"))
+    if (admin_source_error_of(reply.text) == ADMIN_SOURCE_NO_PASSWORD)
         return ADMIN_FAIL_AS(TORC_DENIED, &link->error,
                              "has no password for its default user. Give none, or name a "
                              "user in the address: redis://USER@HOST");

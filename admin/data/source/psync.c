@@ -51,17 +51,18 @@ static enum torc_status line_read(struct admin_source_link *link, struct base_by
 static enum torc_status refused(struct admin_source_link *link, enum torc_status status,
                                 const char *command, struct base_bytes text)
 {
-    static const char *const passing[] = {"LOADING", "NOMASTERLINK", "MASTERDOWN",
-                                          "BUSY",    "TRYAGAIN",     "ERR BGSAVE failed"};
+    static const char *const passing[] = {"LOADING", "NOMASTERLINK", "MASTERDOWN", "BUSY",
+                                          "TRYAGAIN"};
     if (status != TORC_CONDITION && status != TORC_UNSUPPORTED)
         return status;
-    if (admin_source_text_has(text, "while failing over"))
+    if (admin_source_error_of(text) == ADMIN_SOURCE_FAILING_OVER)
         return ADMIN_FAIL_AS(TORC_BUSY, admin_source_link_failure(link),
                              "is failing over, and its writers wait. If no replica takes "
                              "over, send it FAILOVER ABORT");
     for (size_t i = 0; i < sizeof(passing) / sizeof(passing[0]); i++) {
         struct base_bytes rest = text;
-        if (base_slice_skip(&rest, passing[i]))
+        if (base_slice_skip(&rest, passing[i]) ||
+            admin_source_error_of(text) == ADMIN_SOURCE_SAVE_FAILED)
             return TORC_BUSY;
     }
     return ADMIN_FAIL_AS(TORC_UNSUPPORTED, admin_source_link_failure(link),
@@ -157,8 +158,7 @@ enum torc_status admin_source_psync_probe(struct admin_source_link *link, struct
     if (status != TORC_OK)
         return status;
     status = admin_source_ask(link, &reply, "%s", command);
-    if (status == TORC_CONDITION && (admin_source_text_has(reply.text, "not an integer") ||
-                                     admin_source_text_has(reply.text, "number of arguments")))
+    if (status == TORC_CONDITION && admin_source_error_of(reply.text) == ADMIN_SOURCE_BAD_ARGUMENTS)
         return TORC_OK;
     return status == TORC_OK ? malformed(link, reply.text)
                              : refused(link, status, "PSYNC", reply.text);

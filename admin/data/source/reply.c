@@ -141,6 +141,27 @@ bool admin_source_text_has(struct base_bytes text, const char *part)
     return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
 }
 
+enum admin_source_error admin_source_error_of(struct base_bytes text)
+{
+    static const char *const words[][2] = {
+        [ADMIN_SOURCE_KEYS_DENIED] = {"to access"},
+        [ADMIN_SOURCE_NO_COMMAND] = {"unknown command", "unknown subcommand"},
+        [ADMIN_SOURCE_CLIENTS_FULL] = {"max number of clients"},
+        [ADMIN_SOURCE_NO_PASSWORD] = {"without any password"},
+        [ADMIN_SOURCE_FAILING_OVER] = {"while failing over"},
+        [ADMIN_SOURCE_SAVE_FAILED] = {"ERR BGSAVE failed"},
+        [ADMIN_SOURCE_BAD_ARGUMENTS] = {"not an integer", "number of arguments"},
+        [ADMIN_SOURCE_NO_KEY] = {"ERR no such key"},
+    };
+    for (enum admin_source_error error = 0; error < sizeof(words) / sizeof(words[0]); error++) {
+        for (size_t i = 0; i < 2 && words[error][i] != NULL; i++) {
+            if (admin_source_text_has(text, words[error][i]))
+                return error;
+        }
+    }
+    return ADMIN_SOURCE_OTHER_ERROR;
+}
+
 struct admin_text admin_source_show(struct base_bytes text)
 {
     text.size = text.size < ADMIN_SOURCE_SHOWN_SIZE ? text.size : ADMIN_SOURCE_SHOWN_SIZE - 1;

@@ -63,6 +63,20 @@ uint64_t admin_source_info_part_number(struct base_bytes value, const char *name
 
 bool admin_source_text_has(struct base_bytes text, const char *part);
 
+/* The errors that Redis tells apart only by their English. */
+enum admin_source_error {
+    ADMIN_SOURCE_OTHER_ERROR,
+    ADMIN_SOURCE_NO_COMMAND, /* The first that is looked for, since this error quotes the arguments. */
+    ADMIN_SOURCE_KEYS_DENIED,
+    ADMIN_SOURCE_CLIENTS_FULL,
+    ADMIN_SOURCE_NO_PASSWORD,
+    ADMIN_SOURCE_FAILING_OVER,
+    ADMIN_SOURCE_SAVE_FAILED,
+    ADMIN_SOURCE_BAD_ARGUMENTS,
+    ADMIN_SOURCE_NO_KEY,
+};
+enum admin_source_error admin_source_error_of(struct base_bytes text);
+
 enum { ADMIN_SOURCE_SHOWN_SIZE = 256 };
 /* Returns a server's bytes for a message: cut short, and with '?' for all but printable ASCII. */
 struct admin_text admin_source_show(struct base_bytes text);

@@ -474,7 +474,7 @@ static enum step error_take(struct admin_key_copy *copy, struct admin_copy_rules
     struct base_bytes rest = error;
     const struct base_bytes code = base_slice_split(&rest, ' ');
     if (base_slice_is(code, "WRONGTYPE") || base_slice_is(code, "NOGROUP") ||
-        base_slice_is(rest, "no such key"))
+        admin_source_error_of(error) == ADMIN_SOURCE_NO_KEY)
         return abandon(copy, out);
     if (!base_slice_is(code, "ERR") && !base_slice_is(code, "NOPERM"))
         return FAILED;

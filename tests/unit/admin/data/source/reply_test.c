@@ -53,3 +53,15 @@ Test(reply, info_has_lines_and_parts)
         base_slice_is(admin_source_info_part(admin_source_info_text(info, "db0"), "keys"), "3"));
     cr_assert_str_eq(admin_source_show(base_bytes_text("a\033[2J\n")).text, "a?[2J?");
 }
+
+/* The error about an unknown command quotes its arguments, which must not decide. */
+Test(reply, errors_are_told_apart_by_their_words)
+{
+#define ERROR_OF(text) admin_source_error_of(base_bytes_text(text))
+    cr_assert_eq(ERROR_OF("NOPERM No permissions to access a key"), ADMIN_SOURCE_KEYS_DENIED);
+    cr_assert_eq(ERROR_OF("ERR unknown command 'get', with args: 'to access'"),
+                 ADMIN_SOURCE_NO_COMMAND);
+    cr_assert_eq(ERROR_OF("ERR wrong number of arguments for 'psync'"), ADMIN_SOURCE_BAD_ARGUMENTS);
+    cr_assert_eq(ERROR_OF("ERR no such key"), ADMIN_SOURCE_NO_KEY);
+    cr_assert_eq(ERROR_OF("ERR syntax error"), ADMIN_SOURCE_OTHER_ERROR);
+}

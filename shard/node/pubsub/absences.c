@@ -92,7 +92,6 @@ void shard_sequencer_follow_map(struct shard_sequencer *sequencer, uint32_t keys
     const struct cluster_map *map = sequencer->map;
     bool has_gained = wire_keyspace_exceeds(keyspace_events, sequencer->keyspace_events);
     sequencer->keyspace_events = keyspace_events;
-    shard_roll_call_forget(sequencer);
     for (size_t i = sequencer->absence_count; i-- > 0;) {
         struct shard_absence *absence = &sequencer->absences[i];
         if (!may_have_events(sequencer, absence->node))

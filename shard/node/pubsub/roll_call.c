@@ -50,10 +50,12 @@ void shard_roll_call_take(struct shard_sequencer *sequencer, struct shard_sessio
     }
 }
 
-void shard_roll_call_forget(struct shard_sequencer *sequencer)
+/* The answers lie at the places of the replicas, which another map may change. The nodes will answer again. */
+static void answers_drop(struct shard_sequencer *sequencer)
 {
-    memset(sequencer->call.answers, 0,
-           sequencer->map->group_count * sizeof(sequencer->call.answers[0]));
+    struct shard_roll_call *call = &sequencer->call;
+    call->map_version = sequencer->map->version;
+    memset(call->answers, 0, sequencer->map->group_count * sizeof(call->answers[0]));
 }
 
 /* A leader may not know that it is deposed. But while a majority of the voters is bound to it, there is no later one. */
@@ -128,7 +130,7 @@ static void call_begin(struct shard_sequencer *sequencer, uint64_t now_ms)
     call->id = base_prng_next(&sequencer->prng) | 1;
     call->began_ms = call->repeat_at_ms = now_ms;
     call->may_end_doubt = sequencer->doubt_until_ms != 0 && now_ms >= sequencer->doubt_until_ms;
-    shard_roll_call_forget(sequencer);
+    answers_drop(sequencer);
     for (size_t i = 0; i < sequencer->count; i++)
         sequencer->sessions[i].roll_call.begun_us = wanted_us(sequencer, &sequencer->sessions[i]);
 }
@@ -164,6 +166,8 @@ static void call_send(struct shard_sequencer *sequencer, uint64_t now_ms)
 uint64_t shard_roll_call_turn(struct shard_sequencer *sequencer, uint64_t now_ms)
 {
     struct shard_roll_call *call = &sequencer->call;
+    if (call->id != 0 && call->map_version != sequencer->map->version)
+        answers_drop(sequencer);
     call_end_if_complete(sequencer);
     bool is_due = is_needed(sequencer) && now_ms >= call->began_ms + INTERVAL_MS;
     for (size_t i = 0; i < sequencer->count; i++)

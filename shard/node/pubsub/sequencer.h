@@ -56,7 +56,8 @@ struct shard_roll_call {
     uint64_t id; /* 0: none is under way. */
     uint64_t began_ms, repeat_at_ms;
     bool may_end_doubt;
-    /* The answers (enum wire_attendance), at the places of the replicas in the map. 0: there is none. */
+    uint64_t map_version;
+    /* The answers (enum wire_attendance), at the places of the replicas in that map. 0: there is none. */
     uint32_t answers[CLUSTER_GROUPS_MAX][CLUSTER_REPLICAS_MAX];
 };
 
@@ -132,8 +133,6 @@ void shard_sequencer_doubt(struct shard_sequencer *sequencer, uint64_t now_ms);
 /* Takes a WIRE_ROLL_CALL_ANSWERED. */
 void shard_roll_call_take(struct shard_sequencer *sequencer, struct shard_session *session,
                           uint64_t id, struct base_bytes attendances);
-/* Call it when the map has changed. The nodes will answer again. */
-void shard_roll_call_forget(struct shard_sequencer *sequencer);
 /* Begins and ends calls, and reports a loss if one takes too long. Returns when its next turn is due. */
 uint64_t shard_roll_call_turn(struct shard_sequencer *sequencer, uint64_t now_ms);
 

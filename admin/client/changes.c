@@ -187,9 +187,7 @@ struct admin_change admin_change_prefer_zone(const char *zone)
     return NAMED(PREFER_ZONE, PreferZone, prefer_zone, .zone = (char *)zone);
 }
 
-struct admin_change admin_change_replicas(const struct cluster_replacement *steps, size_t count,
-                                          uint64_t map_version,
-                                          const struct cluster_decision *decision)
+struct admin_change admin_change_replicas(const struct cluster_replacement *steps, size_t count)
 {
     uint64_t replicas[CLUSTER_GROUPS_MAX];
     uint32_t nodes[CLUSTER_GROUPS_MAX];
@@ -198,8 +196,7 @@ struct admin_change admin_change_replicas(const struct cluster_replacement *step
         nodes[i] = steps[i].node;
     }
     return NAMED(REPLACE_REPLICAS, ReplaceReplicas, replace_replicas, .n_replicas = count,
-                 .replicas = replicas, .n_nodes = count, .nodes = nodes, .map_version = map_version,
-                 .decision = DECISION(decision));
+                 .replicas = replicas, .n_nodes = count, .nodes = nodes);
 }
 
 struct admin_change admin_change_targets(uint32_t *vnodes, uint32_t *targets, size_t count,
@@ -207,14 +204,6 @@ struct admin_change admin_change_targets(uint32_t *vnodes, uint32_t *targets, si
 {
     return NAMED(SET_TARGETS, SetTargets, set_targets, .n_vnodes = count, .vnodes = vnodes,
                  .n_targets = count, .targets = targets, .decision = DECISION(decision));
-}
-
-struct admin_change admin_change_leaders(uint32_t *groups, uint32_t *nodes, size_t count,
-                                         const struct cluster_decision *decision)
-{
-    return NAMED(SET_LEADERS, SetLeaders, set_leaders, .decision = DECISION(decision),
-                 .leaders = &ADMIN_MESSAGE(WantedLeaders, wanted_leaders, .n_groups = count,
-                                           .groups = groups, .n_nodes = count, .nodes = nodes));
 }
 
 struct admin_change admin_change_moves(bool paused, uint64_t bytes_max)
@@ -382,20 +371,17 @@ enum torc_status admin_change_access_copy(struct access_record *record,
     return status;
 }
 
-struct admin_change admin_change_transfer(uint32_t *groups, uint32_t *nodes, size_t count)
+struct admin_change admin_change_transfer(const uint32_t *groups, const uint32_t *nodes,
+                                          size_t count, bool unpins)
 {
     return NAMED(TRANSFER_LEADERS, TransferLeaders, transfer_leaders, .n_groups = count,
-                 .groups = groups, .n_nodes = count, .nodes = nodes);
+                 .groups = (uint32_t *)(uintptr_t)groups, .n_nodes = count,
+                 .nodes = (uint32_t *)(uintptr_t)nodes, .unpins = unpins);
 }
 
 struct admin_change admin_change_pin(uint32_t group)
 {
     return NAMED(TRANSFER_LEADERS, TransferLeaders, transfer_leaders, .n_pins = 1, .pins = &group);
-}
-
-struct admin_change admin_change_unpin(void)
-{
-    return NAMED(TRANSFER_LEADERS, TransferLeaders, transfer_leaders, .unpins = true);
 }
 
 struct admin_change admin_change_known_addresses(const struct cluster_addresses *known)

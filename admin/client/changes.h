@@ -55,12 +55,8 @@ struct admin_change admin_change_node_state(uint32_t node, enum cluster_node_sta
 struct admin_change admin_change_node_address(uint32_t node, const char *address);
 struct admin_change admin_change_node_zone(uint32_t node, const char *zone);
 struct admin_change admin_change_prefer_zone(const char *zone);
-struct admin_change admin_change_replicas(const struct cluster_replacement *steps, size_t count,
-                                          uint64_t map_version,
-                                          const struct cluster_decision *decision);
+struct admin_change admin_change_replicas(const struct cluster_replacement *steps, size_t count);
 struct admin_change admin_change_targets(uint32_t *vnodes, uint32_t *targets, size_t count,
-                                         const struct cluster_decision *decision);
-struct admin_change admin_change_leaders(uint32_t *groups, uint32_t *nodes, size_t count,
                                          const struct cluster_decision *decision);
 struct admin_change admin_change_moves(bool paused, uint64_t bytes_max);
 /* Keeps the weights of this map. */
@@ -124,10 +120,10 @@ enum torc_status admin_change_access_copy(struct access_record *record,
 
 /* ---- For one node ---- */
 
-struct admin_change admin_change_transfer(uint32_t *groups, uint32_t *nodes, size_t count);
-/* Keeps the node from handing the group on to balance the leaders. The second change ends all pins. */
+struct admin_change admin_change_transfer(const uint32_t *groups, const uint32_t *nodes,
+                                          size_t count, bool unpins);
+/* Keeps the node from handing the group on to balance the leaders. A transfer that `unpins` ends all pins. */
 struct admin_change admin_change_pin(uint32_t group);
-struct admin_change admin_change_unpin(void);
 struct admin_change admin_change_known_addresses(const struct cluster_addresses *known);
 struct admin_change admin_change_own_address(const char *address, uint64_t map_version);
 struct admin_change admin_change_forget_routers(uint32_t *instances, size_t count,

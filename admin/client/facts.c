@@ -59,26 +59,7 @@ bool admin_facts_is_link_down(const struct admin_view *view, uint32_t node, uint
            (misses(ends[0], ends[1]) || misses(ends[1], ends[0]));
 }
 
-static void add_usage(const struct cluster_map *map, const struct admin_ring_usage *usage,
-                      struct admin_facts *facts)
-{
-    static struct ring_usage sums[CLUSTER_GROUPS_MAX];
-    memset(sums, 0, sizeof(sums));
-    for (uint32_t v = 0; v < usage->vnode_count && v < UINT32_C(1) << map->vnode_bits; v++) {
-        const struct cluster_map_group *group = cluster_map_find_group(map, map->targets[v]);
-        if (group != NULL)
-            ring_usage_add(&sums[group - map->groups], &usage->vnodes[v].usage);
-    }
-    for (uint32_t g = 1; g < map->group_count; g++) {
-        facts->shards[g].load = ring_usage_leader_load(&sums[g]);
-        facts->shards[g].follower_load = ring_usage_follower_load(&sums[g]);
-        if (usage->knows_bytes)
-            facts->shards[g].bytes = sums[g].bytes;
-    }
-}
-
-void admin_facts_of(const struct admin_view *view, const struct admin_ring_usage *usage,
-                    struct admin_facts *ret_facts)
+void admin_facts_of(const struct admin_view *view, struct admin_facts *ret_facts)
 {
     const struct cluster_map *map = &view->map;
     memset(ret_facts, 0, sizeof(*ret_facts));
@@ -92,17 +73,11 @@ void admin_facts_of(const struct admin_view *view, const struct admin_ring_usage
         struct cluster_shard_facts *shard = &ret_facts->shards[g];
         shard->bytes = seen.size->knows_bytes ? seen.size->bytes : 0;
         shard->leader = seen.leader_node;
-        shard->stays = seen.leader == NULL;
         for (uint32_t i = 0; i < group->replica_count; i++) {
             bool is_unfit = admin_facts_obstacle(view, &group->replicas[i]) != NULL ||
                             admin_lag_of(seen.leader, group->replicas[i].id).is_behind ||
                             admin_facts_is_link_down(view, shard->leader, group->replicas[i].node);
             shard->unfit |= (uint32_t)is_unfit << i;
         }
-        if (seen.leader != NULL && !seen.size->knows_bytes &&
-            (usage == NULL || !usage->knows_bytes))
-            ret_facts->unsized = group->id;
     }
-    if (usage != NULL)
-        add_usage(map, usage, ret_facts);
 }

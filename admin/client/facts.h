@@ -4,7 +4,6 @@
 #ifndef TORC_ADMIN_CLIENT_FACTS_H
 #define TORC_ADMIN_CLIENT_FACTS_H
 
-#include "admin/client/usage.h"
 #include "admin/client/view.h"
 #include "ring/plan/nodes/facts.h"
 
@@ -12,7 +11,6 @@ struct admin_facts { /* It is large, and points into itself and the view. */
     struct cluster_facts facts;
     struct cluster_shard_facts shards[CLUSTER_GROUPS_MAX];
     struct cluster_disk disks[CLUSTER_MAP_NODES_MAX];
-    uint32_t unsized; /* A shard with a leader whose size no node knows. 0: there is none. */
 };
 
 /* `report` may be NULL. */
@@ -24,9 +22,8 @@ const char *admin_facts_obstacle(const struct admin_view *view,
 /* Whether both nodes answer this tool, and one of them has not heard the other for some seconds. */
 bool admin_facts_is_link_down(const struct admin_view *view, uint32_t node, uint32_t other);
 
-/* A moving vnode counts at its target. Without `usage`, no shard has load, and the sizes are those of the
- * status. A shard without a leader stays. A replica that is cut off from its leader is unfit, since it lacks entries. */
-void admin_facts_of(const struct admin_view *view, const struct admin_ring_usage *usage,
-                    struct admin_facts *ret_facts);
+/* No shard has load, and the sizes are those of the status. A replica that is cut off from its leader is unfit, since it
+ * lacks entries. */
+void admin_facts_of(const struct admin_view *view, struct admin_facts *ret_facts);
 
 #endif /* TORC_ADMIN_CLIENT_FACTS_H */

@@ -8,6 +8,10 @@ enum cluster_step cluster_order_own_step(const struct cluster_order *order)
     TORC_ASSERT(cluster_order_has_one_step(order));
     if (order->kind == CLUSTER_ORDER_REBALANCE)
         return runs ? CLUSTER_STEP_VNODES : CLUSTER_STEP_KEEP_VNODES;
+    if (order->kind == CLUSTER_ORDER_REPLICAS)
+        return runs ? CLUSTER_STEP_LATE_REPLICAS : CLUSTER_STEP_KEEP_REPLICAS;
+    if (order->kind == CLUSTER_ORDER_LEADERS)
+        return CLUSTER_STEP_LEADERS;
     return runs && order->kind == CLUSTER_ORDER_ADD_SHARDS ? CLUSTER_STEP_ADD_SHARDS
                                                            : CLUSTER_STEP_REMOVE_SHARDS;
 }
@@ -81,10 +85,11 @@ enum cluster_order_kind cluster_order_direction(const struct cluster_order *orde
 
 const char *cluster_order_name(const struct cluster_order *order)
 {
-    static const char *const names[] = {"none",      "grow",         "shrink",   "replace",
-                                        "shard add", "shard remove", "rebalance"};
+    static const char *const names[] = {
+        "none",         "grow",      "shrink",          "replace",       "shard add",
+        "shard remove", "rebalance", "replica balance", "leader balance"};
     const enum cluster_order_kind direction = cluster_order_direction(order);
-    TORC_ASSERT(order->kind <= CLUSTER_ORDER_REBALANCE);
+    TORC_ASSERT(order->kind <= CLUSTER_ORDER_LEADERS);
     if (direction != order->kind)
         return direction == CLUSTER_ORDER_GROW ? "node add" : "node remove";
     return names[order->kind];

@@ -18,6 +18,8 @@ enum cluster_order_kind {
     CLUSTER_ORDER_ADD_SHARDS,
     CLUSTER_ORDER_REMOVE_SHARD,
     CLUSTER_ORDER_REBALANCE,
+    CLUSTER_ORDER_REPLICAS, /* `replica balance` */
+    CLUSTER_ORDER_LEADERS,  /* `leader balance` */
 };
 
 enum cluster_order_state {
@@ -97,7 +99,13 @@ static inline bool cluster_order_has_one_step(const struct cluster_order *order)
     return order->kind > CLUSTER_ORDER_REPLACE;
 }
 
-/* Returns the step in which such an order, or its cancel, changes the map. The next step only waits for the result. */
+/* Whether it only evens out the nodes that the cluster has, by replicas or by leaders. */
+static inline bool cluster_order_evens_nodes(const struct cluster_order *order)
+{
+    return order->kind >= CLUSTER_ORDER_REPLICAS;
+}
+
+/* Returns the step in which an order of one step, or its cancel, changes the map. The next step only waits for the result. */
 enum cluster_step cluster_order_own_step(const struct cluster_order *order);
 /* Whether the order keeps other commands from changing shards and vnodes. An order of one step does so only until it
  * has taken that step: the shards need no order to finish what the map tells them. */

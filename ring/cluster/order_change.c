@@ -15,7 +15,9 @@ enum wire_trouble cluster_order_busy_trouble(const struct cluster_order *order)
         [CLUSTER_ORDER_REPLACE] = WIRE_TROUBLE_REPLACING,
         [CLUSTER_ORDER_ADD_SHARDS] = WIRE_TROUBLE_ADDING_SHARDS,
         [CLUSTER_ORDER_REMOVE_SHARD] = WIRE_TROUBLE_REMOVING_SHARD,
-        [CLUSTER_ORDER_REBALANCE] = WIRE_TROUBLE_REBALANCING};
+        [CLUSTER_ORDER_REBALANCE] = WIRE_TROUBLE_REBALANCING,
+        [CLUSTER_ORDER_REPLICAS] = WIRE_TROUBLE_BALANCING_REPLICAS,
+        [CLUSTER_ORDER_LEADERS] = WIRE_TROUBLE_BALANCING_LEADERS};
     const enum cluster_order_kind direction = cluster_order_direction(order);
     if (direction != order->kind)
         return direction == CLUSTER_ORDER_GROW ? WIRE_TROUBLE_ADDING_NODE

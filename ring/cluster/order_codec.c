@@ -68,7 +68,7 @@ static bool read_shard_wish(const Torc__Wire__ShardWish *message,
 
 bool cluster_order_read_wish(const Torc__Wire__Order *message, struct cluster_order *ret_wish)
 {
-    if (message->kind < CLUSTER_ORDER_GROW || message->kind > CLUSTER_ORDER_REBALANCE ||
+    if (message->kind < CLUSTER_ORDER_GROW || message->kind > CLUSTER_ORDER_LEADERS ||
         message->by > CLUSTER_BY_LOAD || message->shards >= CLUSTER_GROUPS_MAX ||
         message->n_nodes != message->n_roles)
         return false;

@@ -21,9 +21,11 @@ struct order_facts {
     const struct order_node *nodes;           /* For the map's nodes, and then for the newcomers. */
     const struct cluster_vnode_usage *vnodes; /* One for each vnode. */
     uint32_t
-        unreported_shard; /* Its vnodes lack figures that the order's measure needs. 0: none does. */
+        unreported_shard; /* The order lacks its figures, or its leader. 0: there is no such shard. */
     const uint32_t
         *leaders; /* For each group, the id of the node that leads it, or 0. May be NULL. */
+    /* For each group, a bit for each replica that must not lead. NULL: only the map and `nodes` tell. */
+    const uint32_t *unfit;
     uint64_t unix_ms;
     bool
         may_crowd; /* Only for order_plan_preview: the operator may accept too few hosts or zones. */

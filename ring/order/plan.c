@@ -28,9 +28,31 @@ enum torc_status order_plan_advise(struct order_plan *plan, enum wire_trouble tr
     return TORC_CONDITION;
 }
 
+/* Shards that change their members stay as they are, and so do those of drained nodes, which repairs move. */
+static void balance_replicas(const struct order_facts *facts, uint64_t work_max,
+                             struct order_plan *plan)
+{
+    struct cluster_plan_options options = order_plan_options(facts->order->by);
+    const struct cluster_facts survey = order_plan_survey(facts, plan);
+    options.work_max = work_max;
+    options.is_exact = options.by == CLUSTER_BY_VNODES;
+    cluster_replica_plan(&survey, &options, CLUSTER_DRAINED_STAY, &plan->replicas);
+    struct order_copies *copies = &plan->late;
+    copies->count = plan->replicas.figures.count;
+    copies->bytes = plan->replicas.figures.bytes;
+    memcpy(copies->steps, plan->replicas.steps, sizeof(copies->steps));
+    memcpy(copies->moves, plan->replicas.moves, sizeof(copies->moves));
+}
+
 static enum torc_status plan_data(const struct order_facts *facts, struct order_plan *plan)
 {
     const bool has_one_step = cluster_order_has_one_step(facts->order);
+    if (facts->order->kind == CLUSTER_ORDER_REPLICAS)
+        balance_replicas(facts, CLUSTER_WORK_IN_LOOP, plan);
+    if (facts->order->kind == CLUSTER_ORDER_LEADERS)
+        order_plan_leaders(facts, plan);
+    if (cluster_order_evens_nodes(facts->order))
+        return TORC_OK;
     if (facts->order->step > CLUSTER_STEP_VNODES && !has_one_step)
         return order_plan_replicas(facts, plan);
     enum torc_status status = order_plan_shards(facts, plan);
@@ -121,9 +143,15 @@ enum torc_status order_plan_preview(const struct order_facts *facts, struct orde
 {
     enum cluster_order_kind kind = facts->order->kind;
     TORC_ASSERT(cluster_order_is_under_way(facts->order));
+    order_plan_clear(plan);
+    if (kind == CLUSTER_ORDER_REPLICAS) {
+        /* The cluster continues a plan that the limit has cut short, and the operator must see all of it. */
+        order_plan_nodes(facts, plan);
+        balance_replicas(facts, 0 /* work_max */, plan);
+        return TORC_OK;
+    }
     if (cluster_order_has_one_step(facts->order))
         return order_plan_make(facts, plan);
-    order_plan_clear(plan);
     if (facts->map->node_count + facts->newcomer_count > CLUSTER_MAP_NODES_MAX)
         return ORDER_REFUSE_FOR(
             plan, WIRE_TROUBLE_TOO_MANY_NODES, 0,

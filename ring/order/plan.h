@@ -4,13 +4,14 @@
  *
  * No data is copied to a place that it then leaves. New shards begin on their final nodes. The replicas of a shard
  * move while the shard is small: before the vnodes if it grows, after them if it shrinks, and not at all if it goes.
- * The plan of an order of one step has only the shards or the vnodes of that step.
+ * The plan of an order of one step has only the shards, vnodes, replicas or leaders of that step.
  */
 #ifndef TORC_RING_ORDER_PLAN_H
 #define TORC_RING_ORDER_PLAN_H
 
 #include "ring/order/facts.h"
 #include "ring/order/verdict.h"
+#include "ring/plan/nodes/leader_plan.h"
 #include "ring/plan/nodes/replica_plan.h"
 #include "ring/plan/vnodes/balancer.h"
 
@@ -35,7 +36,7 @@ struct order_vnodes { /* The new targets are those of `later`. */
     struct ring_balance_result balance; /* Zero in a plan by vnodes. */
 };
 
-struct order_plan { /* About 600 KiB. Start with all zero. */
+struct order_plan { /* About 650 KiB. Start with all zero. */
     /* The cluster as it will be. Nodes that leave are drained in it. Its owners are the present ones, so they may
      * name shards that it lacks. The next five arrays have the order of its nodes or groups. */
     struct cluster_map later;
@@ -53,6 +54,9 @@ struct order_plan { /* About 600 KiB. Start with all zero. */
     uint32_t kept_vnodes; /* Only from order_rehearse: a cancel gives up their moves. */
     struct cluster_replica_plan replicas; /* For its figures. The steps are in the next two. */
     struct order_copies early, late;      /* Before the vnodes move, and afterwards. */
+    /* The next two are only for the step LEADERS. */
+    struct cluster_leader_plan leaders;
+    bool all_can_lead;
     /* Only from order_plan_preview: the cluster is as the order wants it, and the plan is ordinary balancing. */
     bool is_needless;
     char refusal[ORDER_TEXT_SIZE];

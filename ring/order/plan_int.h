@@ -34,6 +34,9 @@ enum torc_status order_plan_vnodes(const struct order_facts *facts,
 enum torc_status order_plan_replicas(const struct order_facts *facts,
                                      struct order_plan *plan) TORC_MUST_CHECK;
 
+/* plan_nodes.c: fills `leaders`. */
+void order_plan_leaders(const struct order_facts *facts, struct order_plan *plan);
+
 /* ---- plan_nodes.c has these for the other parts ---- */
 
 /* Adds the vnodes up to the plan's `shards`, each at its target in `later`. The result points into the plan. */

@@ -7,7 +7,7 @@
 #include "ring/order/plan_int.h"
 #include "ring/order/tolerance.h"
 
-/* An order waits for replicas that are on their way before it moves others. So the plan takes them as arrived. */
+/* An order for nodes waits for replicas that are on their way before it moves others. So the plan takes them as arrived. */
 static void settle(struct cluster_map *map)
 {
     for (struct cluster_map_group *group = map->groups; group < map->groups + map->group_count;
@@ -42,7 +42,8 @@ void order_plan_nodes(const struct order_facts *facts, struct order_plan *plan)
     const struct cluster_map *map = facts->map;
     cluster_map_init(&plan->later, map->allocator);
     cluster_map_copy(&plan->later, map);
-    settle(&plan->later);
+    if (!cluster_order_evens_nodes(facts->order))
+        settle(&plan->later);
     for (uint32_t i = 0; i < facts->newcomer_count; i++) {
         struct cluster_map_node node = facts->newcomers[i];
         node.joined = true;
@@ -73,6 +74,36 @@ struct cluster_facts order_plan_survey(const struct order_facts *facts, struct o
                 facts->leaders[order_group_position(facts->map, map->groups[g].id)];
     }
     return (struct cluster_facts){map, plan->liveness, plan->shards, plan->disks};
+}
+
+static uint32_t unfit_of(const struct order_facts *facts, uint32_t g)
+{
+    if (facts->unfit != NULL)
+        return facts->unfit[g];
+    uint32_t unfit = 0;
+    for (uint32_t i = 0; i < facts->map->groups[g].replica_count; i++) {
+        const struct cluster_map_replica *replica = &facts->map->groups[g].replicas[i];
+        const uint32_t at = cluster_spread_position(facts->map, replica->node);
+        unfit |= (uint32_t)(!replica->voter || facts->nodes[at].liveness != CLUSTER_ALIVE) << i;
+    }
+    return unfit;
+}
+
+/* An order for nodes leaves the hand-overs to the nodes, and so plans from the leaders that these will arrive at. */
+void order_plan_leaders(const struct order_facts *facts, struct order_plan *plan)
+{
+    const bool is_own = facts->order->kind == CLUSTER_ORDER_LEADERS;
+    const struct cluster_plan_options options = order_plan_options(facts->order->by);
+    const struct cluster_facts survey = order_plan_survey(facts, plan);
+    plan->all_can_lead = true;
+    for (uint32_t g = 1; is_own && g < facts->map->group_count; g++) {
+        struct cluster_shard_facts *shard = &plan->shards[g];
+        shard->unfit = unfit_of(facts, g);
+        shard->stays = shard->leader == 0;
+        plan->all_can_lead &= shard->unfit == 0 && !shard->stays;
+    }
+    cluster_leader_plan(&survey, &options, is_own ? CLUSTER_FROM_PRESENT : CLUSTER_FROM_WANTED,
+                        &plan->leaders);
 }
 
 struct cluster_plan_options order_plan_options(enum cluster_measure by)

@@ -2,7 +2,6 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/deadline.h"
-#include "ring/order/plan_int.h"
 
 enum {
     STEADY_SPAN_MS =
@@ -16,7 +15,11 @@ enum {
 struct source {        /* The origin of a vnode's usage. */
     uint64_t until_ms; /* From then on the usage is too old. */
     uint64_t round;
-    uint32_t node;
+};
+
+struct leader { /* By its last report. A shard without vnodes has one too. */
+    uint64_t heard_ms, round;
+    uint32_t group, node;
 };
 
 struct order_runner {
@@ -24,6 +27,8 @@ struct order_runner {
     uint32_t vnode_count;
     struct cluster_vnode_usage *vnodes;
     struct source *sources;
+    struct leader leaders[CLUSTER_GROUPS_MAX]; /* In the order that the map's groups had then. */
+    uint64_t handed_ms; /* Earlier reports may name leaders from before the last hand-overs. */
     struct order_changes *changes; /* NULL: the order waits. */
     uint64_t due_ms;
     /* The order at the last turn. */
@@ -66,6 +71,10 @@ void order_runner_take_report(struct order_runner *runner, const struct cluster_
     TORC_ASSERT(runner->vnode_count == UINT32_C(1) << map->vnode_bits);
     if (!cluster_usage_is_valid(report, runner->vnode_count))
         return;
+    const struct cluster_map_group *group = cluster_map_find_group(map, report->group);
+    struct leader *leader = group == NULL ? NULL : &runner->leaders[group - map->groups];
+    if (leader != NULL && (leader->group != group->id || leader->round <= report->round))
+        *leader = (struct leader){now_ms, report->round, group->id, node};
     while (cluster_usage_next(report, &cursor, &told)) {
         struct cluster_vnode_usage *kept = &runner->vnodes[cursor.vnode];
         struct source *source = &runner->sources[cursor.vnode];
@@ -79,23 +88,31 @@ void order_runner_take_report(struct order_runner *runner, const struct cluster_
             told.load_span_ms = kept->load_span_ms;
         }
         *kept = told;
-        *source = (struct source){now_ms + ORDER_REPORT_AGE_MS_MAX, report->round, node};
+        *source = (struct source){now_ms + ORDER_REPORT_AGE_MS_MAX, report->round};
     }
 }
 
-/* Returns a shard whose usage is missing, or 0. */
+/* Returns a shard of which the order lacks the usage or the leader, or 0. */
 static uint32_t read_reports(const struct order_runner *runner, const struct order_facts *facts,
                              uint64_t now_ms, uint32_t *leaders)
 {
     uint32_t unreported = 0;
-    for (uint32_t v = 0; v < runner->vnode_count; v++) {
+    const bool needs_leaders = facts->order->kind == CLUSTER_ORDER_LEADERS;
+    const bool needs_usage = !needs_leaders || facts->order->by != CLUSTER_BY_VNODES;
+    for (uint32_t v = 0; needs_usage && v < runner->vnode_count; v++) {
         const struct cluster_vnode_usage *usage = &runner->vnodes[v];
         uint32_t owner = facts->map->owners[v];
         if (now_ms >= runner->sources[v].until_ms || !usage->knows_bytes ||
             (facts->order->by == CLUSTER_BY_LOAD && usage->load_span_ms == 0))
             unreported = owner;
-        if (usage->group == owner)
-            leaders[order_group_position(facts->map, owner)] = runner->sources[v].node;
+    }
+    for (uint32_t g = 1; g < facts->map->group_count; g++) {
+        const struct cluster_map_group *group = &facts->map->groups[g];
+        const struct leader *leader = &runner->leaders[g];
+        leaders[g] = leader->group == group->id ? leader->node : 0;
+        if (needs_leaders && !group->closing &&
+            (leaders[g] == 0 || leader->heard_ms < runner->handed_ms))
+            unreported = group->id;
     }
     return unreported;
 }
@@ -170,6 +187,11 @@ uint64_t order_runner_due_ms(const struct order_runner *runner, const struct clu
     return has_advanced(runner, order) ? 0 : runner->due_ms;
 }
 
+const struct order_handovers *order_runner_handovers(const struct order_runner *runner)
+{
+    return runner->changes == NULL ? NULL : order_changes_handovers(runner->changes);
+}
+
 static const Torc__Wire__Place *take_step(struct order_runner *runner, struct order_facts facts,
                                           uint64_t now_ms)
 {
@@ -181,6 +203,8 @@ static const Torc__Wire__Place *take_step(struct order_runner *runner, struct or
     order_changes_free(runner->changes);
     runner->changes = order_step(&facts, &verdict);
     note_progress(runner, facts.map, &verdict, now_ms);
+    if (order_runner_handovers(runner) != NULL)
+        runner->handed_ms = now_ms + order_handover_pause_ms(facts.order->round);
     return runner->changes == NULL ? NULL : order_changes_next(runner->changes, facts.order);
 }
 

@@ -38,6 +38,8 @@ uint64_t order_runner_due_ms(const struct order_runner *runner, const struct clu
 /* Adds the reports to `facts`. Returns a change to propose, which is valid until the next turn, or NULL. */
 const Torc__Wire__Place *order_runner_turn(struct order_runner *runner, struct order_facts facts,
                                            uint64_t now_ms);
+/* Returns what order_changes_handovers does, for the change of the last turn. */
+const struct order_handovers *order_runner_handovers(const struct order_runner *runner);
 
 /* NULL: no turn has seen this revision of the order. */
 const struct order_progress *order_runner_progress(const struct order_runner *runner,

@@ -8,10 +8,9 @@
 #include "ring/order/guard.h"
 #include "ring/order/plan_int.h"
 #include "ring/order/step_int.h"
-#include "ring/plan/nodes/leader_plan.h"
 
 /* A step repeats a plan that the limit on its work has cut short, but only so often. */
-enum { ROUNDS_MAX = 32 };
+enum { ROUNDS_MAX = 32, HANDOVER_ROUNDS_MAX = 6 };
 
 /* A step without a change only advances the order. */
 static void make_one(struct order_changes *changes, Torc__Wire__Place__ChangeCase kind)
@@ -78,7 +77,8 @@ static bool can_keep(const struct order_facts *facts, const struct cluster_sprea
     const struct cluster_spread_set set = cluster_spread_set_of(facts->map, group);
     uint32_t home = cluster_spread_position(facts->map, old->node),
              away = cluster_spread_position(facts->map, successor->node);
-    return (cluster_order_fills(facts->order, old->node) ||
+    return (facts->order->kind == CLUSTER_ORDER_REPLICAS ||
+            cluster_order_fills(facts->order, old->node) ||
             cluster_order_removes(facts->order, successor->node)) &&
            !cluster_order_removes(facts->order, old->node) &&
            facts->map->nodes[home].state == CLUSTER_NODE_ACTIVE &&
@@ -151,16 +151,36 @@ static enum torc_status remove_shards(const struct order_facts *facts,
     return TORC_OK;
 }
 
-/* The nodes hand the shards over themselves, and spread those without a wanted leader by their number. */
+/* A hand-over may fail, and the nodes make some of their own. So the step plans again from the result. */
+static void hand_over(const struct order_facts *facts, struct order_changes *changes)
+{
+    const struct order_plan *plan = &changes->plan;
+    struct order_handovers *handovers = &changes->handovers;
+    changes->hands_over = true;
+    for (uint32_t g = 1; g < facts->map->group_count; g++) {
+        if (plan->leaders.leaders[g] == plan->shards[g].leader)
+            continue;
+        handovers->groups[handovers->count] = facts->map->groups[g].id;
+        handovers->nodes[handovers->count++] = plan->leaders.leaders[g];
+    }
+    if (handovers->count > 0)
+        changes->first.next_step = CLUSTER_STEP_LEADERS;
+}
+
+/* The nodes hand the shards to their wanted leaders within minutes, and spread the others by their number. While a
+ * replica cannot lead, the map keeps its earlier wanted leaders: the nodes would otherwise shun that replica for good. */
 static void choose_leaders(const struct order_facts *facts, struct order_changes *changes)
 {
     const struct cluster_map *map = facts->map;
-    const struct cluster_plan_options options = order_plan_options(facts->order->by);
-    struct cluster_leader_plan *leaders = base_alloc(map->allocator, sizeof(*leaders));
+    const struct cluster_leader_plan *leaders = &changes->plan.leaders;
+    const bool is_own = facts->order->kind == CLUSTER_ORDER_LEADERS;
+    if (is_own && (facts->order->state == CLUSTER_ORDER_CANCELLING ||
+                   facts->order->round >= HANDOVER_ROUNDS_MAX))
+        return;
     order_plan_nodes(facts, &changes->plan);
-    const struct cluster_facts survey = order_plan_survey(facts, &changes->plan);
-    cluster_leader_plan(&survey, &options, CLUSTER_FROM_WANTED, leaders);
-    for (uint32_t g = 1; g < map->group_count; g++) {
+    order_plan_leaders(facts, &changes->plan);
+    const bool stores = changes->plan.all_can_lead || leaders->figures.by == CLUSTER_BY_VNODES;
+    for (uint32_t g = 1; stores && g < map->group_count; g++) {
         if (leaders->wanted[g] != map->groups[g].wanted_leader)
             changes->kind = TORC__WIRE__PLACE__CHANGE_SET_LEADERS;
         if (leaders->wanted[g] != 0)
@@ -168,7 +188,8 @@ static void choose_leaders(const struct order_facts *facts, struct order_changes
     }
     changes->decision = cluster_figures_decision(&leaders->figures, CLUSTER_MOVES_LEADERS,
                                                  order_cause(facts->order));
-    base_free(map->allocator, leaders, sizeof(*leaders));
+    if (is_own)
+        hand_over(facts, changes);
 }
 
 /* ---- Steps that take their part of a plan ---- */
@@ -236,7 +257,7 @@ static bool has_late_replicas(const struct order_facts *facts)
             cluster_map_has_replicas_on(facts->map, order->nodes[i]))
             return true;
     }
-    return order_cause(order) == CLUSTER_CAUSE_GROW;
+    return order->kind == CLUSTER_ORDER_REPLICAS || order_cause(order) == CLUSTER_CAUSE_GROW;
 }
 
 static enum torc_status follow_plan(const struct order_facts *facts, struct order_changes *changes)

@@ -122,6 +122,11 @@ Torc__Wire__Place *order_changes_next(struct order_changes *changes,
     return place;
 }
 
+const struct order_handovers *order_changes_handovers(const struct order_changes *changes)
+{
+    return changes->hands_over ? &changes->handovers : NULL;
+}
+
 void order_changes_free(struct order_changes *changes)
 {
     if (changes == NULL)

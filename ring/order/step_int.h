@@ -21,6 +21,8 @@ struct order_changes {
     uint64_t replicas[CLUSTER_GROUPS_MAX]; /* Instead of `things`. */
     uint32_t thing_count;
     uint32_t weighted[CLUSTER_GROUPS_MAX], weights[CLUSTER_GROUPS_MAX], weight_count;
+    bool hands_over;
+    struct order_handovers handovers;
     struct { /* The change that was returned last. */
         Torc__Wire__Place place;
         Torc__Wire__OrderStep step;

@@ -80,7 +80,7 @@ static void count_moves(struct look *look)
     }
     for (uint32_t g = 0; g < map->group_count; g++)
         count_replicas(look, g, gets_vnode[g]);
-    if (cluster_order_has_one_step(look->order))
+    if (cluster_order_has_one_step(look->order) && look->order->kind != CLUSTER_ORDER_REPLICAS)
         look->verdict->bytes_left = look->verdict->vnode_bytes; /* It waits for no replica. */
 }
 
@@ -222,17 +222,30 @@ static bool node_leaves(const struct look *look)
                : found(look, ORDER_WAIT_SUCCESSOR, leaver);
 }
 
-/* Such an order moves no replica, so it needs neither all nodes nor the end of repairs. A shard without a majority
- * holds up only a plan that needs its size or load. */
+/* A balance of leaders needs to know them, whatever its measure. */
+static bool lacks_leader(const struct look *look)
+{
+    if (look->facts->unreported_shard == 0 || look->order->state != CLUSTER_ORDER_RUNNING)
+        return false;
+    return lacks_majority(look) ||
+           (look->order->round > 0 ? found(look, ORDER_WAIT_LEADERS, 0) : lacks_report(look));
+}
+
+/* Such an order spares the replicas of unreachable nodes, so it needs neither all nodes nor the end of repairs. A shard
+ * without a majority holds up only a plan that needs its size or load. */
 static bool one_step_waits(const struct look *look)
 {
     const enum cluster_step own = cluster_order_own_step(look->order);
-    const bool needs_figures = own == CLUSTER_STEP_VNODES && look->order->by != CLUSTER_BY_VNODES;
+    const bool needs_figures = (own == CLUSTER_STEP_VNODES || own == CLUSTER_STEP_LATE_REPLICAS) &&
+                               look->order->by != CLUSTER_BY_VNODES;
     if (look->order->step == own)
-        return needs_figures && (lacks_majority(look) || lacks_report(look));
+        return own == CLUSTER_STEP_LEADERS
+                   ? lacks_leader(look)
+                   : needs_figures && (lacks_majority(look) || lacks_report(look));
     look->verdict->step = own;
     return own == CLUSTER_STEP_ADD_SHARDS      ? shard_begins(look)
            : own == CLUSTER_STEP_REMOVE_SHARDS ? shard_closes(look)
+           : own == CLUSTER_STEP_LATE_REPLICAS ? replicas_move(look)
                                                : own == CLUSTER_STEP_VNODES && vnodes_move(look);
 }
 

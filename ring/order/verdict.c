@@ -42,6 +42,9 @@ void order_verdict_describe(struct order_verdict *verdict)
                  verdict->wait == ORDER_WAIT_VNODES ? "vnode" : "replica",
                  verdict->count == 1 ? "" : "s");
         break;
+    case ORDER_WAIT_LEADERS:
+        snprintf(text, size, "the nodes hand shards over");
+        break;
     case ORDER_WAIT_NEW_SHARD:
         snprintf(text, size, "the nodes of shard %u are starting it", id);
         break;

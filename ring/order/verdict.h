@@ -14,6 +14,7 @@ enum { ORDER_TEXT_SIZE = 512 };
     X(NONE, "none", false)           /* The step has changes to make. */                           \
     X(VNODES, "vnodes", false)       /* `count` vnodes move. */                                    \
     X(REPLICAS, "replicas", false)   /* `count` replicas move. */                                  \
+    X(LEADERS, "leaders", false)     /* Shards are handed over. */                                 \
     X(NEW_SHARD, "new_shard", false) /* Shard `subject` has not begun. */                          \
     X(OLD_SHARD, "old_shard", false) /* Shard `subject` closes its log. */                         \
     X(REPORT, "report", false)       /* The usage of shard `subject` is unknown. */                \

@@ -50,9 +50,10 @@ filegroup(
     visibility = ["//tests:__subpackages__"],
 )
 
-# Clusters of the feature levels 19 and 3, for tests of what operators do at those levels.
+# Clusters of the feature levels 23, 19 and 3, for tests of what operators do at those levels.
 exports_files(
     [
+        "5a2d8db.tar.xz",
         "7624546.tar.xz",
         "c16b9f9.tar.xz",
         "released.py",

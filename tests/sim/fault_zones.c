@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "ring/order/tolerance.h"
-#include "ring/plan/nodes/balance.h"
 #include "ring/plan/nodes/replica_plan.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
@@ -78,14 +77,13 @@ static size_t plan(const struct sim *sim, const struct cluster_map *map, bool is
     for (uint32_t i = 0; i < map->node_count; i++)
         liveness[i] =
             sim->hosts[map->nodes[i].id - 1].node == NULL ? CLUSTER_SILENT : CLUSTER_ALIVE;
-    if (!is_order)
-        return cluster_balance_plan(map, liveness, ret_steps);
     static const struct cluster_shard_facts shards[SIM_GROUPS_MAX];
     static const struct cluster_disk disks[SIM_NODES_MAX];
     static struct cluster_replica_plan planned;
-    const struct cluster_plan_options options = order_tolerance_of_nodes(CLUSTER_BY_VNODES);
+    struct cluster_plan_options options = order_tolerance_of_nodes(CLUSTER_BY_VNODES);
+    options.is_exact = !is_order;
     cluster_replica_plan(&(struct cluster_facts){map, liveness, shards, disks}, &options,
-                         CLUSTER_DRAINED_MOVE, &planned);
+                         is_order ? CLUSTER_DRAINED_MOVE : CLUSTER_DRAINED_STAY, &planned);
     memcpy(ret_steps, planned.steps, planned.figures.count * sizeof(*ret_steps));
     return planned.figures.count;
 }

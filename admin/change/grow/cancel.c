@@ -35,7 +35,7 @@ static struct admin_text way_back(const struct cluster_order *order)
 static int report_no_order(struct admin_resize *run)
 {
     const struct cluster_order *last = &run->order;
-    if (last->state == CLUSTER_ORDER_DONE && is_own(run, last))
+    if (last->state == CLUSTER_ORDER_DONE && is_own(run, last) && !cluster_order_evens_nodes(last))
         return admin_fail("the last %s is done, so it is too late for a cancel. %s", run->way->name,
                           way_back(last).text);
     fputs("No order is under way, so there is nothing to cancel.\n", admin_out());
@@ -49,7 +49,8 @@ static int check_meaning(const struct admin_resize *run, const char *title)
     const struct cluster_map *map = &run->command.view.map;
     const uint32_t shard = run->asked.wish.removed;
     bool is_meant = is_own(run, &run->order) && (shard == 0 || shard == run->order.wish.removed);
-    for (size_t i = 0; i < run->command.argument_count && is_meant && shard == 0; i++) {
+    for (size_t i = 0; i < run->command.argument_count && is_meant && run->order.node_count > 0;
+         i++) {
         bool named[CLUSTER_MAP_NODES_MAX] = {false};
         if (admin_names_former_node(map, run->command.arguments[i]))
             continue;
@@ -78,6 +79,13 @@ static int describe_cancel(struct admin_resize *run, const char *title)
                 admin_count(admin_map_moves_left(&run->command.view.map)).text);
         return 0;
     }
+    if (cluster_order_evens_nodes(&run->order)) {
+        fputs(run->order.kind == CLUSTER_ORDER_LEADERS
+                  ? "The order makes no further hand-overs.\n"
+                  : "The cluster gives up each copy whose old replica can stay.\n",
+              out);
+        return 0;
+    }
     fprintf(out, "The cluster takes the whole order \"%s\" back.\n", title);
     if (cluster_order_has_one_step(&run->order))
         return 0;
@@ -99,9 +107,11 @@ int admin_resize_cancel(struct admin_resize *run)
 {
     const struct admin_view *view = &run->command.view;
     run->order = view->map.order;
-    if (run->asked.kind == CLUSTER_ORDER_REBALANCE && !cluster_order_is_exclusive(&run->order)) {
+    const bool adopts =
+        run->asked.kind == CLUSTER_ORDER_REBALANCE || run->asked.kind == CLUSTER_ORDER_REPLICAS;
+    if (adopts && !cluster_order_is_exclusive(&run->order)) {
         admin_resize_adopt_moves(run);
-        if (run->is_local && (run->force || admin_map_moves_left(&view->map) == 0))
+        if (run->is_local && (run->force || !admin_resize_has_moves(run)))
             run->order = (struct cluster_order){0};
     }
     if (!cluster_order_is_under_way(&run->order))

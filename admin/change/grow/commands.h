@@ -18,5 +18,9 @@ int admin_shard_remove_main(int argc, char **argv);
 /* rebalance.c */
 int admin_rebalance_main(int argc, char **argv);
 int admin_ring_plan_main(int argc, char **argv);
+/* balance.c */
+int admin_replica_balance_main(int argc, char **argv);
+int admin_leader_balance_main(int argc, char **argv);
+int admin_leader_prefer_main(int argc, char **argv);
 
 #endif /* TORC_ADMIN_CHANGE_GROW_COMMANDS_H */

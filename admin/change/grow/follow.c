@@ -22,6 +22,7 @@ enum {
     LINE_INTERVAL_MS = 5000,
     BLOCKER_AGE_MS = 3000, /* Elections and restarts block for less, and need no operator. */
     STALL_MS = 10000,
+    ELECTION_MS_MAX = 15000,
     LINE_COLUMNS = 79, /* A line that wraps cannot be redrawn. */
 };
 
@@ -57,14 +58,24 @@ static void make_local(struct admin_resize *run)
         admin_resize_estimate(run);
 }
 
+bool admin_resize_has_moves(const struct admin_resize *run)
+{
+    struct admin_goal_rest rest = {.groups = 0};
+    if (run->asked.kind == CLUSTER_ORDER_REBALANCE)
+        return admin_map_moves_left(&run->command.view.map) > 0;
+    if (run->asked.kind == CLUSTER_ORDER_REPLICAS)
+        admin_goal_rest(&run->command.view, &(struct admin_goal){.all_groups = true}, &rest);
+    return rest.groups > 0;
+}
+
 void admin_resize_adopt_moves(struct admin_resize *run)
 {
     const struct cluster_map *map = &run->command.view.map;
     run->order = map->order;
-    if (cluster_order_is_under_way(&run->order) && run->order.kind == CLUSTER_ORDER_REBALANCE)
+    if (cluster_order_is_under_way(&run->order) && run->order.kind == run->asked.kind)
         return;
     run->order = (struct cluster_order){
-        .kind = CLUSTER_ORDER_REBALANCE, .by = map->balancing.by, .state = CLUSTER_ORDER_RUNNING};
+        .kind = run->asked.kind, .by = map->balancing.by, .state = CLUSTER_ORDER_RUNNING};
     make_local(run);
 }
 
@@ -101,15 +112,38 @@ static void take_stored(struct admin_resize *run)
         run->order.state = outcome_by_nodes(&run->order, map);
 }
 
+/* Returns when the next round may plan: all shards have their new leaders, or after the round's pause any leader. */
+static void hand_over(struct admin_view *view, const struct order_handovers *handovers,
+                      uint32_t round)
+{
+    const uint64_t retry_ms = admin_now_ms() + order_handover_pause_ms(round);
+    struct admin_wait wait = admin_wait_for(ELECTION_MS_MAX, LOOK_INTERVAL_MS);
+    for (uint32_t at = 0; at < view->map.node_count; at++)
+        admin_order_tell(view, view->map.nodes[at].id,
+                         admin_change_transfer(handovers->groups, handovers->nodes,
+                                               handovers->count, true /* unpins */));
+    for (bool waits = handovers->count > 0; waits && admin_wait_next(&wait);) {
+        admin_view_refresh(view);
+        waits = false;
+        for (size_t i = 0; i < handovers->count; i++) {
+            const uint32_t leader = admin_view_shard(view, handovers->groups[i]).leader_node;
+            waits |= leader == 0 || (leader != handovers->nodes[i] && admin_now_ms() < retry_ms);
+        }
+    }
+}
+
 /* If an answer is lost, the next try finds a new shard in the map, which then tells whose shard that is. */
 static int make_changes(struct admin_resize *run, struct order_changes *changes)
 {
+    const uint32_t round = run->order.round;
     struct cluster_order after = run->order;
     struct admin_change change;
     for (uint32_t id; admin_change_next(changes, &after, &change, &id); run->order = after) {
         const struct admin_outcome outcome = admin_order_try_place(&run->command, change);
         if (outcome.status == TORC_OK)
             continue;
+        if (outcome.status == TORC_STALE && id == 0 && !admin_is_interrupted())
+            return 0; /* The map has changed since the plan, so the step is planned again. */
         const struct cluster_map_group *added =
             id == 0 ? NULL : cluster_map_find_group(&run->command.view.map, id);
         if (added == NULL)
@@ -119,18 +153,21 @@ static int make_changes(struct admin_resize *run, struct order_changes *changes)
                 "another command has added shard %u meanwhile; %s shows what is there", added->id,
                 ADMIN_COMMAND("shard list"));
     }
+    if (order_changes_handovers(changes) != NULL)
+        hand_over(&run->command.view, order_changes_handovers(changes), round);
     run->order = after;
     return 0;
 }
 
 /* Does for a local order what the leader of shard 0 does for a stored one. Without that leader, the nodes that answer
- * may lack the last change. */
+ * may lack the last change. Only hand-overs of shards do not need it. */
 static int take_local_steps(struct admin_resize *run, struct admin_order_progress *progress)
 {
     const struct admin_view *view = &run->command.view;
     int code = 0;
     while (code == 0 && cluster_order_is_under_way(&run->order) &&
-           admin_view_is_led(view, CLUSTER_PLACEMENT_GROUP)) {
+           (admin_view_is_led(view, CLUSTER_PLACEMENT_GROUP) ||
+            (run->order.kind == CLUSTER_ORDER_LEADERS && view->status.map != NULL))) {
         struct order_verdict verdict;
         struct order_changes *changes = order_step(admin_resize_facts(run), &verdict);
         if (changes == NULL) {
@@ -252,6 +289,8 @@ static int leave_running(const struct admin_resize *run,
                        progress->text);
     else if (!admin_is_interrupted())
         admin_text_add(&text, "still waiting: %s", progress->text);
+    if (run->is_local && run->order.kind == CLUSTER_ORDER_LEADERS)
+        return admin_fail("%s. Run the command again", text.text);
     admin_fail("%s. The cluster continues %s: %s", text.text,
                progress->is_blocked ? "as soon as it can" : "without this command",
                run->is_local && run->order.kind == CLUSTER_ORDER_REMOVE_SHARD
@@ -338,8 +377,7 @@ static bool waits_for_other_node(const struct admin_resize *run,
     return rest.groups == 0;
 }
 
-/* Returns 0 when the order has ended, or with `until_step` when it has taken its one step. */
-static int watch(struct admin_resize *run, bool until_step)
+int admin_resize_await(struct admin_resize *run, bool until_step)
 {
     FILE *out = admin_out();
     const bool was_reversed = is_reversed(&run->order);
@@ -379,17 +417,11 @@ static int watch(struct admin_resize *run, bool until_step)
     return waits && !has_its_part ? leave_running(run, &follower.progress) : 0;
 }
 
-int admin_resize_await_step(struct admin_resize *run)
-{
-    return watch(run, true /* until_step */);
-}
-
 int admin_resize_follow(struct admin_resize *run)
 {
     const uint64_t began_ms = run->command.began_ms;
     if (cluster_order_is_under_way(&run->order)) {
-        if (!run->is_local || (run->order.kind == CLUSTER_ORDER_REBALANCE &&
-                               admin_map_moves_left(&run->command.view.map) > 0))
+        if (!run->is_local || admin_resize_has_moves(run))
             fprintf(admin_out(), "The cluster does the work, also without this command: %s.\n",
                     admin_status_order_hint(&run->order).text);
         admin_resize_forget_routers(run);
@@ -397,7 +429,7 @@ int admin_resize_follow(struct admin_resize *run)
             return 0;
         /* From now on a new node counts as reachable only while it answers with the map. */
         admin_discovery_free(&run->joiners.discovery);
-        const int code = watch(run, false /* until_step */);
+        const int code = admin_resize_await(run, false /* until_step */);
         if (code != 0 || cluster_order_is_under_way(&run->order))
             return code;
     }

@@ -241,7 +241,7 @@ int admin_resize_plan_step(struct admin_resize *run)
     base_entropy_fill(&run->asked.wish.command, sizeof(run->asked.wish.command));
     if (try_order(run, &wish) != 0)
         return 1;
-    if (run->asked.kind != CLUSTER_ORDER_REBALANCE)
+    if (run->asked.kind < CLUSTER_ORDER_REBALANCE)
         admin_resize_estimate(run);
     else if (admin_resize_measure(run) != 0 || try_order(run, &wish) != 0)
         return 1;

@@ -133,7 +133,7 @@ int admin_resize_read_options(struct admin_resize *run)
 {
     if (run->throttle != NULL && admin_rate_read(run->throttle, &run->bytes_max) != 0)
         return 2;
-    return run->by == NULL ? 0 : admin_facts_read_by(run->by, NULL /* map */, &run->asked.by);
+    return run->by == NULL ? 0 : admin_facts_read_by(run->by, &run->asked.by);
 }
 
 static int check_options(struct admin_resize *run)

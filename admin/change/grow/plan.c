@@ -58,16 +58,23 @@ static int ask_usage(struct admin_resize *run)
 {
     struct admin_view *view = &run->command.view;
     const enum cluster_measure by = run->asked.by;
-    if (by == CLUSTER_BY_VNODES && run->asked.kind == CLUSTER_ORDER_REBALANCE) {
+    admin_usage_free(&run->usage);
+    /* A shard without a leader must not keep the others from being balanced. The cluster would wait for its report. */
+    const bool skips =
+        cluster_order_evens_nodes(&run->asked) && admin_view_count_leaderless(view) > 0;
+    run->is_local |= skips && by != CLUSTER_BY_VNODES;
+    if (by == CLUSTER_BY_VNODES &&
+        (run->asked.kind == CLUSTER_ORDER_REBALANCE || run->asked.kind == CLUSTER_ORDER_LEADERS)) {
         admin_usage_ask(&view->status, &run->usage); /* This plan checks no disk. */
         return 0;
     }
-    if (by != CLUSTER_BY_VNODES &&
+    if (by != CLUSTER_BY_VNODES && !skips &&
         admin_usage_wait(&view->status, by == CLUSTER_BY_LOAD || run->chose_measure, USAGE_WAIT_MS,
                          &run->usage))
         return 0;
     /* A shard without a leader must not keep the other shards from being repaired. */
-    if (by == CLUSTER_BY_VNODES || cluster_order_has_role(&run->asked, CLUSTER_ROLE_DEAD)) {
+    if (by == CLUSTER_BY_VNODES || skips ||
+        cluster_order_has_role(&run->asked, CLUSTER_ROLE_DEAD)) {
         admin_resize_estimate(run);
         return 0;
     }
@@ -142,7 +149,8 @@ const struct order_facts *admin_resize_facts(const struct admin_resize *run)
 {
     static struct order_facts facts;
     static struct order_node nodes[2 * CLUSTER_MAP_NODES_MAX];
-    static uint32_t leaders[CLUSTER_GROUPS_MAX];
+    static struct admin_facts seen;
+    static uint32_t leaders[CLUSTER_GROUPS_MAX], unfit[CLUSTER_GROUPS_MAX];
     static struct cluster_map_node newcomers[CLUSTER_MAP_NODES_MAX];
     const struct admin_view *view = &run->command.view;
     const struct admin_discovery *discovery = &run->joiners.discovery;
@@ -153,6 +161,7 @@ const struct order_facts *admin_resize_facts(const struct admin_resize *run)
                                  .nodes = nodes,
                                  .vnodes = run->usage.vnodes,
                                  .leaders = leaders,
+                                 .unfit = unfit,
                                  .unix_ms = admin_unix_ms(),
                                  .may_crowd = run->way->is_single,
                                  .is_held = admin_status_has_unfinished_recovery(&view->status)};
@@ -169,9 +178,24 @@ const struct order_facts *admin_resize_facts(const struct admin_resize *run)
         nodes[view->map.node_count + facts.newcomer_count] = node_of(found->report);
         newcomers[facts.newcomer_count++] = found->node;
     }
-    for (uint32_t g = 0; g < view->map.group_count; g++)
-        leaders[g] = admin_view_shard(view, view->map.groups[g].id).leader_node;
+    admin_facts_of(view, &seen);
+    for (uint32_t g = 0; g < view->map.group_count; g++) {
+        leaders[g] = seen.shards[g].leader;
+        unfit[g] = seen.shards[g].unfit;
+    }
     return &facts;
+}
+
+const struct order_plan *admin_resize_plan_again(const struct admin_resize *run)
+{
+    static struct order_plan plan;
+    const struct cluster_order order = {
+        .kind = run->order.kind, .by = run->order.by, .state = CLUSTER_ORDER_RUNNING};
+    struct order_facts facts = *admin_resize_facts(run);
+    facts.order = &order;
+    const enum torc_status status = order_plan_preview(&facts, &plan);
+    TORC_ASSERT(status == TORC_OK);
+    return &plan;
 }
 
 /* ---- The forecast ---- */

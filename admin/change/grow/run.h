@@ -89,6 +89,8 @@ int admin_resize_measure(struct admin_resize *run);
 void admin_resize_estimate(struct admin_resize *run);
 /* Returns the planner's input for the view and `order`. It is valid until the next call or refresh. */
 const struct order_facts *admin_resize_facts(const struct admin_resize *run);
+/* Plans a balance of replicas or leaders anew, to find what it has left undone. The plan is valid until the next call. */
+const struct order_plan *admin_resize_plan_again(const struct admin_resize *run);
 /* Fills `vnodes` and `forecast` for the plan. The plan of an order for nodes is rehearsed first. */
 void admin_resize_forecast(struct admin_resize *run);
 
@@ -106,7 +108,7 @@ json_t *admin_resize_shards_json(const struct cluster_map *map, uint32_t first, 
 /* ---- send.c ---- */
 
 /* Gives the order `wish`. NULL cancels the present one, or with --force stops it. With an order of one step, it returns
- * when that step is taken. */
+ * when that step is taken, unless the step moves leaders, which takes as long as the whole order. */
 int admin_resize_send(struct admin_resize *run, const struct cluster_order *wish);
 /* Pauses or resumes moves, and sets the throttle if one was given. */
 int admin_resize_set_moves(struct admin_resize *run, bool paused);
@@ -131,9 +133,12 @@ void admin_seeds_renew(const struct cluster_map *map, uint32_t before);
 
 /* Shows the progress of `order` until it ends, and then its outcome. With --detach, only says how to do that. */
 int admin_resize_follow(struct admin_resize *run);
-/* Shows the progress until an order of one step has taken it. */
-int admin_resize_await_step(struct admin_resize *run);
-/* Makes `order` the rebalance that moves vnodes now. If the map has none, a local one stands for its moves. */
+/* Only shows the progress, until the order has ended, or with `until_step` until it has taken its one step. */
+int admin_resize_await(struct admin_resize *run, bool until_step);
+/* Whether the command is `rebalance` and vnodes move, or is `replica balance` and replicas do. */
+bool admin_resize_has_moves(const struct admin_resize *run);
+/* Makes `order` the one of the command's kind that moves vnodes or replicas now. If the map has none, a local one stands
+ * for its moves. */
 void admin_resize_adopt_moves(struct admin_resize *run);
 
 /* ---- give.c and cancel.c ---- */

@@ -10,7 +10,9 @@ int admin_resize_send(struct admin_resize *run, const struct cluster_order *wish
                                                       : admin_change_end_order(run->order.number,
                                                                                run->force)) != 0)
         return 1;
-    return cluster_order_has_one_step(&run->order) ? admin_resize_await_step(run) : 0;
+    return cluster_order_has_one_step(&run->order) && run->order.kind != CLUSTER_ORDER_LEADERS
+               ? admin_resize_await(run, true /* until_step */)
+               : 0;
 }
 
 int admin_resize_set_moves(struct admin_resize *run, bool paused)

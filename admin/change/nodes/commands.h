@@ -14,13 +14,9 @@ int admin_node_address_main(int argc, char **argv);
 int admin_node_drain_main(int argc, char **argv);
 /* zone.c */
 int admin_node_zone_main(int argc, char **argv);
-/* balance.c */
-int admin_replica_balance_main(int argc, char **argv);
 /* replica.c */
 int admin_replica_replace_main(int argc, char **argv);
 /* leader.c */
 int admin_leader_transfer_main(int argc, char **argv);
-int admin_leader_balance_main(int argc, char **argv);
-int admin_leader_prefer_main(int argc, char **argv);
 
 #endif /* TORC_ADMIN_CHANGE_NODES_COMMANDS_H */

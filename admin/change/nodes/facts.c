@@ -7,50 +7,16 @@
 #include "admin/cli/table.h"
 #include "ring/cluster/decision.h"
 
-enum { USAGE_WAIT_MS = 15000 };
-
-int admin_facts_read_by(const char *text, const struct cluster_map *map,
-                        enum cluster_measure *ret_by)
+int admin_facts_read_by(const char *text, enum cluster_measure *ret_by)
 {
     for (enum cluster_measure by = CLUSTER_BY_VNODES; by <= CLUSTER_BY_LOAD; by++) {
-        if (text == NULL ? by == map->balancing.by : strcmp(text, cluster_measure_name(by)) == 0) {
+        if (strcmp(text, cluster_measure_name(by)) == 0) {
             *ret_by = by;
             return 0;
         }
     }
-    return admin_refuse("--by takes size, load or vnodes, not '%s'", text == NULL ? "" : text);
+    return admin_refuse("--by takes size, load or vnodes, not '%s'", text);
 }
-
-/* ---- Gathering ---- */
-
-int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
-                       struct admin_facts *ret_facts)
-{
-    static const char advice[] = "Try again later, or balance by numbers with --by vnodes";
-    struct admin_ring_usage usage;
-    if (by == CLUSTER_BY_VNODES) {
-        admin_facts_of(view, NULL /* usage */, ret_facts);
-        return 0;
-    }
-    if (view->status.map == NULL)
-        return admin_fail("%s", ADMIN_NO_MORE_ANSWERS);
-    /* A shard without a leader tells no usage, and must not keep the others from being balanced. */
-    bool waits = admin_view_count_leaderless(view) == 0, by_load = by == CLUSTER_BY_LOAD;
-    if (waits)
-        (void)admin_usage_wait(&view->status, by_load, USAGE_WAIT_MS, &usage);
-    else
-        admin_usage_ask(&view->status, &usage);
-    admin_facts_of(view, &usage, ret_facts);
-    int code = 0;
-    if (by_load && !usage.knows_load && waits)
-        code = admin_fail("the load is not known: %s. %s", usage.why_no_load.text, advice);
-    else if (ret_facts->unsized != 0)
-        code = admin_fail("no node knows the size of shard %u yet. %s", ret_facts->unsized, advice);
-    admin_usage_free(&usage);
-    return code;
-}
-
-/* ---- Showing ---- */
 
 static struct admin_text amount_text(enum cluster_measure by, uint64_t amount)
 {

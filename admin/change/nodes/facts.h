@@ -1,6 +1,6 @@
 /*
- * admin/change/nodes/facts -- gathers the input of the plans for replicas and leaders (ring/plan/nodes/facts.h) from a cluster,
- * and shows their figures.
+ * admin/change/nodes/facts -- reads the measure of a plan for replicas or leaders, and shows the plan's figures
+ * (ring/plan/nodes/facts.h).
  */
 #ifndef TORC_ADMIN_CHANGE_NODES_FACTS_H
 #define TORC_ADMIN_CHANGE_NODES_FACTS_H
@@ -19,14 +19,8 @@
     "  by          size, load, or vnodes: by numbers, also for lack of data or load\n"             \
     "  nodes[]     node, and its before, after and share: in bytes, reads per minute or numbers\n"
 
-/* Reads the value of --by, or takes the map's choice if `text` is NULL. Only then does it need a map. Returns 0, or 2 after it has printed
- * what is wrong. */
-int admin_facts_read_by(const char *text, const struct cluster_map *map,
-                        enum cluster_measure *ret_by);
-
-/* Calls admin_facts_of with the usage that the measure needs. Returns 0, or 1 after it has printed what is unknown. */
-int admin_facts_gather(const struct admin_view *view, enum cluster_measure by,
-                       struct admin_facts *ret_facts);
+/* Reads the value of --by. Returns 0, or 2 after it has printed what is wrong. */
+int admin_facts_read_by(const char *text, enum cluster_measure *ret_by);
 
 /* Prints a row for each node, and says so if the plan did not go by `asked`. `things` is "replicas" or
  * "leaders". */

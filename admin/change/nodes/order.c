@@ -86,26 +86,22 @@ int admin_order_place(struct admin_order *order, struct admin_change change)
     return admin_outcome_check(admin_order_try_place(order, change));
 }
 
-/* With a `map_version` of 0, any map takes the steps. */
-static int send_steps(struct admin_order *order, const struct admin_goal *goal,
-                      uint64_t map_version, const struct cluster_decision *decision)
+void admin_order_tell(const struct admin_view *view, uint32_t node, struct admin_change change)
 {
-    if (goal->step_count == 0)
-        return 0;
-    const struct admin_outcome outcome = admin_order_try_place(
-        order, admin_change_replicas(goal->steps, goal->step_count, map_version, decision));
-    return outcome.status == TORC_STALE ? ADMIN_ORDER_STALE : admin_outcome_check(outcome);
+    if (admin_view_node(view, node) == NULL)
+        return;
+    const char *address = cluster_map_find_node(&view->map, node)->address;
+    struct admin_caller *caller = admin_caller_new(&view->map.cluster);
+    if (!admin_change_tell(caller, address, node, change, ADMIN_STATUS_TIMEOUT_MS).has_answer)
+        fprintf(stderr, "node %u does not answer\n", node);
+    admin_caller_free(caller);
 }
 
 int admin_order_steps(struct admin_order *order, const struct admin_goal *goal)
 {
-    return send_steps(order, goal, 0 /* map_version */, NULL /* decision */);
-}
-
-int admin_order_planned_steps(struct admin_order *order, const struct admin_goal *goal,
-                              const struct cluster_decision *decision)
-{
-    return send_steps(order, goal, order->view.map.version, decision);
+    return goal->step_count == 0
+               ? 0
+               : admin_order_place(order, admin_change_replicas(goal->steps, goal->step_count));
 }
 
 /* ---- Waiting ---- */

@@ -67,13 +67,11 @@ int admin_order_main_with_two(const struct admin_usage *usage, const struct admi
 struct admin_outcome admin_order_try_place(struct admin_order *order, struct admin_change change);
 /* Does the same, and prints a refusal. */
 int admin_order_place(struct admin_order *order, struct admin_change change);
+/* Sends a change that is not one of the map to a node, if that is up. Only warns if it does not answer. */
+void admin_order_tell(const struct admin_view *view, uint32_t node, struct admin_change change);
 
-/* Does that for the steps of the goal. */
+/* Asks the placement group for the steps of the goal, and prints a refusal. */
 int admin_order_steps(struct admin_order *order, const struct admin_goal *goal);
-/* Orders the steps only if the cluster still has the view's map.
- * Otherwise prints nothing, refreshes the view, and returns ADMIN_ORDER_STALE. `decision` may be NULL. */
-int admin_order_planned_steps(struct admin_order *order, const struct admin_goal *goal,
-                              const struct cluster_decision *decision);
 /* Shows the progress until the goal is reached, or until all that is left has been blocked for some time. */
 int admin_order_wait(struct admin_order *order, const struct admin_goal *goal);
 /* For a step without a question: in a dry run, prints the sentence `plan` and returns true. */

@@ -91,7 +91,7 @@ json_t *admin_preview_json(const struct admin_view *view, struct admin_preview p
     trial.moves = json_array();
     trial.bytes = 0;
     change_nodes(view, &preview, &trial.later);
-    admin_facts_of(&trial.later, NULL /* usage */, &trial.facts);
+    admin_facts_of(&trial.later, &trial.facts);
     move_all(&trial, &preview);
     for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
          node++) {

@@ -296,7 +296,7 @@ void admin_forecast_make(const struct admin_view *view, const bool lost[CLUSTER_
     memset(ret_forecast, 0, sizeof(*ret_forecast));
     cluster_map_init(&play.map, view->map.allocator);
     cluster_map_copy(&play.map, &view->map);
-    admin_facts_of(view, NULL /* usage */, &facts);
+    admin_facts_of(view, &facts);
     facts.facts.map = &play.map;
     facts.facts.liveness = play.liveness;
     lose_nodes(&play, lost);

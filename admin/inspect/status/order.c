@@ -5,7 +5,6 @@
 #include "admin/cli/command.h"
 #include "admin/cli/json.h"
 #include "admin/client/names.h"
-#include "ring/cluster/order_change.h"
 
 enum {
     NAMES_MAX = 4,
@@ -281,14 +280,6 @@ bool admin_status_order_has_node(const struct cluster_map *map, uint32_t node)
     const struct cluster_order order = order_of(map);
     return cluster_order_is_under_way(&order) &&
            cluster_order_role(&order, node) != CLUSTER_ROLE_NONE;
-}
-
-int admin_status_order_refuse(const struct cluster_map *map)
-{
-    const struct cluster_order order = order_of(map);
-    return cluster_order_is_exclusive(&order)
-               ? admin_fail("%s", admin_trouble(cluster_order_busy_trouble(&order)).text)
-               : 0;
 }
 
 /* ---- For programs ---- */

@@ -59,7 +59,4 @@ void admin_status_order_judge(const struct admin_status *status, struct admin_he
 /* Whether an order is under way that fills or empties the node. */
 bool admin_status_order_has_node(const struct cluster_map *map, uint32_t node);
 
-/* For commands that would work against an order. Returns 1, after it has said why, while one is under way. */
-int admin_status_order_refuse(const struct cluster_map *map);
-
 #endif /* TORC_ADMIN_INSPECT_STATUS_ORDER_H */

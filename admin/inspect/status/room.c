@@ -16,7 +16,7 @@ void admin_room_without(const struct admin_view *view, uint32_t node,
 {
     static struct admin_facts facts;
     struct cluster_map map;
-    admin_facts_of(view, NULL /* usage */, &facts);
+    admin_facts_of(view, &facts);
     cluster_map_init(&map, view->map.allocator);
     cluster_map_copy(&map, &view->map);
     map.nodes[cluster_spread_position(&map, node)].state = CLUSTER_NODE_DRAINING;
@@ -170,7 +170,7 @@ static struct survey *survey_new(const struct admin_status *status)
         survey_free(survey);
         return NULL;
     }
-    admin_facts_of(view, NULL /* usage */, &survey->facts);
+    admin_facts_of(view, &survey->facts);
     cluster_spread_init(&survey->spread, &view->map);
     cluster_disks_init(&survey->disks, &survey->facts.facts, &survey->spread);
     return survey;

@@ -15,6 +15,7 @@ struct plan {
     uint32_t loads[CLUSTER_MAP_NODES_MAX];
     /* The nodes that each group is to end on. Empty: the group stays as it is. */
     struct cluster_spread_set *goals;
+    uint64_t work;
 };
 
 static bool is_active(const struct plan *plan, uint32_t at)
@@ -70,13 +71,15 @@ struct search { /* Breadth first, for nodes to which a replica can be passed on.
     uint32_t queue[CLUSTER_MAP_NODES_MAX], count;
 };
 
-static void reach_from(const struct plan *plan, struct search *search, uint32_t from)
+static void reach_from(struct plan *plan, struct search *search, uint32_t from)
 {
     /* The placement group comes last, since it has no load to share. */
     for (uint32_t g = plan->map->group_count; g-- > 0;) {
         const struct cluster_spread_set *goal = &plan->goals[g];
+        plan->work++;
         if (!cluster_spread_set_has(goal, from))
             continue;
+        plan->work += plan->map->node_count;
         for (uint32_t to = 0; to < plan->map->node_count; to++) {
             if (search->reached[to] || !can_take(plan, to) || cluster_spread_set_has(goal, to) ||
                 cluster_spread_judge(&plan->spread, goal, from, to) == CLUSTER_SPREAD_BREAKS)
@@ -115,7 +118,7 @@ static void relieve(struct plan *plan, uint32_t start, bool *settled)
 }
 
 /* Each chain lowers the sum of the squares of the loads, so the loop ends. */
-static void even_out(struct plan *plan)
+static bool even_out(struct plan *plan, uint64_t work_max)
 {
     bool settled[CLUSTER_MAP_NODES_MAX] = {false};
     for (uint32_t count = plan->map->node_count;;) {
@@ -125,8 +128,11 @@ static void even_out(struct plan *plan)
                 fullest = at;
         }
         if (fullest == count)
-            return;
+            return true;
+        /* Only a move ends the search early. Otherwise the next search would stop at the same place. */
         relieve(plan, fullest, settled);
+        if (!settled[fullest] && work_max != 0 && plan->work >= work_max)
+            return false;
     }
 }
 
@@ -167,22 +173,15 @@ size_t cluster_balance_steps(const struct cluster_spread *spread,
     return count;
 }
 
-size_t cluster_balance_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
-                            struct cluster_replacement ret_steps[CLUSTER_GROUPS_MAX])
+bool cluster_balance_goals(const struct cluster_map *map, const enum cluster_liveness *liveness,
+                           uint64_t work_max, struct cluster_spread_set *ret_goals)
 {
-    struct plan plan = {.map = map, .liveness = liveness};
-    size_t count = 0, goals_size = map->group_count * sizeof(*plan.goals);
-    plan.goals = base_alloc(map->allocator, goals_size);
+    struct plan plan = {.map = map, .liveness = liveness, .goals = ret_goals};
     cluster_spread_init(&plan.spread, map);
     read_groups(&plan);
     for (uint32_t g = 0; g < map->group_count; g++) {
         if (cluster_spread_is_violated(&plan.spread, &plan.goals[g]))
             mend(&plan, &plan.goals[g]);
     }
-    even_out(&plan);
-    for (uint32_t g = 0; g < map->group_count; g++)
-        count += cluster_balance_steps(&plan.spread, &map->groups[g], &plan.goals[g],
-                                       ret_steps + count, CLUSTER_GROUPS_MAX - count);
-    base_free(map->allocator, plan.goals, goals_size);
-    return count;
+    return even_out(&plan, work_max);
 }

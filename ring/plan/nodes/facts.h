@@ -49,6 +49,9 @@ struct cluster_plan_options { /* A limit of 0 is none. */
     /* If no shard has this much, of bytes or load, their differences are noise, and the plan goes by
      * numbers. A caller that repeats plans must drop such a plan: it would undo the last one. */
     uint64_t slight;
+    /* Only for replicas by VNODES: ring/plan/nodes/balance.h places them, without a tolerance and whatever room the
+     * disks have. Of the limits, only `work_max` holds. */
+    bool is_exact;
     uint32_t steps_max;
     uint64_t
         bytes_max; /* To copy. The first step may exceed it, or a large shard would never move. */

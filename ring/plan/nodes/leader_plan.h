@@ -16,7 +16,7 @@ enum cluster_leaders_from {
      * to nothing are left to the nodes, which spread them by numbers. */
     CLUSTER_FROM_WANTED = 0,
     /* A shard counts at its present leader, and the plan spreads the light shards too. That part ignores the
-     * limits, and is too slow for a node's loop. */
+     * limits, so only an operator's order uses it. */
     CLUSTER_FROM_PRESENT,
 };
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
 enum { NONE = CLUSTER_GROUPS_MAX };
 
@@ -75,10 +76,17 @@ static bool relieve(struct cluster_leader_choice *shards, size_t shard_count, ui
 void cluster_leaders_plan(struct cluster_leader_choice *shards, size_t shard_count)
 {
     TORC_ASSERT(shard_count <= CLUSTER_GROUPS_MAX);
+    uint64_t node_count = 0; /* A search costs as much for a node that does not exist. */
+    for (const struct cluster_leader_choice *shard = shards; shard < shards + shard_count;
+         shard++) {
+        node_count = base_max(node_count, shard->leader + 1);
+        for (uint32_t i = 0; i < shard->candidate_count; i++)
+            node_count = base_max(node_count, shard->candidates[i] + 1);
+    }
     /* Each chain lowers the sum of the squares of the nodes' counts, so the loop ends. */
     for (bool improved = true; improved;) {
         improved = false;
-        for (uint32_t node = 0; node < CLUSTER_MAP_NODES_MAX; node++)
+        for (uint32_t node = 0; node < node_count; node++)
             improved |= relieve(shards, shard_count, node);
     }
 }

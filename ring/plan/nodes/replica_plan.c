@@ -270,6 +270,21 @@ static bool try_leaders(const struct plan *plan)
     return suffice;
 }
 
+static void place_exactly(struct plan *plan)
+{
+    const struct cluster_map *map = plan->map;
+    const size_t size = map->group_count * sizeof(struct cluster_spread_set);
+    struct cluster_spread_set *goals = base_alloc(map->allocator, size);
+    plan->result->figures.is_cut =
+        !cluster_balance_goals(map, plan->facts->liveness, plan->options->work_max, goals);
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        if (goals[g].count > 0)
+            set_goal(plan, &plan->groups[g], goals[g]);
+        plan->result->lacks_room |= !fits_disks(plan, &plan->groups[g]);
+    }
+    base_free(map->allocator, goals, size);
+}
+
 /* ---- Steps ---- */
 
 static void write_steps(const struct plan *plan, uint32_t g)
@@ -312,10 +327,13 @@ void cluster_replica_plan(const struct cluster_facts *facts,
     read_groups(&plan, drained);
     for (uint32_t at = 0; at < map->node_count; at++)
         figures->nodes[at].before = figures->nodes[at].after = plan.amounts[at];
-    mend_all(&plan);
+    if (options->is_exact)
+        place_exactly(&plan);
+    else
+        mend_all(&plan);
     ret_plan->leaders_suffice =
         figures->by == CLUSTER_BY_LOAD && plan.copy_count == 0 && try_leaders(&plan);
-    if (!ret_plan->leaders_suffice && !figures->is_cut)
+    if (!options->is_exact && !ret_plan->leaders_suffice && !figures->is_cut)
         even_out(&plan);
     for (uint32_t g = 0; g < map->group_count && figures->count < plan.copy_count; g++)
         write_steps(&plan, g);

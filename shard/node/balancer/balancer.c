@@ -36,7 +36,7 @@ struct reporter { /* A node, by its last report. */
 struct node_decider {
     struct balancer *core;
     struct cluster_auto_balance settings; /* As of the last turn. */
-    uint64_t began_ms, ask_at_ms, step_at_ms;
+    uint64_t began_ms, ordered_ms, ask_at_ms, step_at_ms;
     bool has_verdict;
     struct balancer_verdict verdict;
     bool recommendation_stands; /* The cluster has not changed since the last recommendation. */
@@ -330,13 +330,32 @@ static void note_work(struct node_balancer *balancer)
     balancer->order_revision = order->revision;
 }
 
+/* Each node gets all hand-overs, and makes those of the shards that it leads. */
+static void hand_over(struct node_core *node, const struct order_handovers *handovers)
+{
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    transfer.unpins = true;
+    transfer.n_groups = transfer.n_nodes = handovers->count;
+    transfer.groups = (uint32_t *)(uintptr_t)handovers->groups;
+    transfer.nodes = (uint32_t *)(uintptr_t)handovers->nodes;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
+    place.transfer_leaders = &transfer;
+    for (size_t i = 0; i < node->peer_count; i++)
+        node_place(node, node->peers[i].id, &place);
+    node_handle_transfer(node, 0 /* route: this node itself */, &place);
+}
+
 /* Returns when it is due again. */
 static uint64_t run_order(struct node_balancer *balancer)
 {
     struct node_core *node = balancer->node;
     struct order_node nodes[CLUSTER_MAP_NODES_MAX];
     uint64_t due_ms = order_runner_due_ms(balancer->runner, &node->map.order);
-    uint64_t answered_ms = balancer->decider->began_ms + ANSWER_MS;
+    /* A balance does not wait for nodes that are down, and must not take one that answers late for such a node. */
+    uint64_t answered_ms = cluster_order_evens_nodes(&node->map.order)
+                               ? balancer->decider->ordered_ms + NODE_SILENT_MS
+                               : balancer->decider->began_ms + ANSWER_MS;
     if (node->now_ms < due_ms)
         return due_ms;
     if (!describe_for_order(balancer, nodes) && node->now_ms < answered_ms)
@@ -351,6 +370,8 @@ static uint64_t run_order(struct node_balancer *balancer)
     if (change == NULL)
         return order_runner_due_ms(balancer->runner, &node->map.order);
     node_place(node, node->config.id, change);
+    if (order_runner_handovers(balancer->runner) != NULL)
+        hand_over(node, order_runner_handovers(balancer->runner));
     return node
         ->now_ms; /* The placement group has had its turn already, and must send the change. */
 }
@@ -394,7 +415,7 @@ uint64_t node_balancer_turn(struct node_balancer *balancer)
         runner_end(balancer);
     } else if (balancer->runner == NULL) {
         balancer->runner = order_runner_new(&node->map);
-        decider->ask_at_ms = node->now_ms;
+        decider->ordered_ms = decider->ask_at_ms = node->now_ms;
     }
     if (node->now_ms >= decider->step_at_ms) {
         decider->step_at_ms = BASE_NEVER;

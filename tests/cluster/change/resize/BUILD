@@ -21,6 +21,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         ("blocked_test", "orders.py", ["a_machine_dies_during_an_order"], ["long"]),
         ("plans_test", "orders.py", ["plans_agree_with_their_results"], ["long"]),
         ("shards_test", "orders.py", ["shards_change_by_orders"], ["long"]),
+        ("balances_test", "balances.py", [], ["long"]),
         ("zones_test", "resize.py", ["zones_stay_apart"], ["long"]),
     ]
 ]

@@ -5,6 +5,7 @@ torc_python_test(
     script = "old_cluster.py",
     data = [
         "//tests/cluster/shard/holes:lose_keys",
+        "//tests/released:5a2d8db.tar.xz",
         "//tests/released:7624546.tar.xz",
         "//tests/released:c16b9f9.tar.xz",
     ],

@@ -80,6 +80,29 @@ def the_first_count_finds_lost_keys(cluster):
     cluster.admin("verify", expect=0)
 
 
+def the_previous_level_is_balanced_without_stored_orders(cluster):
+    def result(*words):
+        text = cluster.admin(*words, "--json", expect=0)[1]
+        return json.loads(text[text.index("{"):])
+
+    cluster.settings["leader_balance"] = False
+    unpack(cluster, "5a2d8db", (FIRST, SECOND, DEAD))
+    for node in FIRST, SECOND, DEAD:
+        cluster.start(node, node)
+    for node in FIRST, SECOND, DEAD:
+        cluster.admin("node", "address", node, cluster.at(node), expect=0)
+    cluster.admin("shrink", "--cancel", "--force", "--yes", expect=0)  # The archive has this order.
+    before = cluster.status()["order"]
+    cluster.start(20, 20)
+    cluster.admin("node", "add", cluster.at(20), "--empty", "--yes", expect=0)
+    assert result("replica", "balance", "--by", "vnodes", "--yes", "--detach")["moves"]
+    assert result("replica", "balance", "--watch")["done"]
+    assert result("node", "list")["nodes"][-1]["replicas"] > 0
+    assert not result("replica", "balance", "--by", "vnodes", "--yes")["moves"]
+    assert result("leader", "balance", "--by", "vnodes", "--detach")["done"]
+    assert cluster.status()["feature_level"] == 23 and cluster.status()["order"] == before
+
+
 enter_namespaces("--map-root-user --net", "unshare --map-root-user --net true", "nested network namespaces")
 subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-run(an_old_cluster_is_raised, the_first_count_finds_lost_keys)
+run(an_old_cluster_is_raised, the_first_count_finds_lost_keys, the_previous_level_is_balanced_without_stored_orders)

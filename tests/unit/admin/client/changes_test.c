@@ -25,7 +25,7 @@ Test(changes, a_change_reaches_the_map, .timeout = 60)
 
 Test(changes, nothing_is_sent_without_a_map)
 {
-    const struct admin_outcome outcome = admin_change_send(NULL, admin_change_unpin());
+    const struct admin_outcome outcome = admin_change_send(NULL, admin_change_pin(1));
     cr_assert(outcome.status == TORC_TIMEOUT && !outcome.is_repeated);
     cr_assert_str_eq(outcome.why.text, ADMIN_NO_MORE_ANSWERS);
     /* A service sends the code on, and `status` words it with its own options. */

@@ -53,7 +53,7 @@ Test(cluster_order_codec, numbers_out_of_range_are_refused)
         uint32_t *field, wrong;
     } cases[] = {{&message.number, 0},
                  {&message.kind, CLUSTER_ORDER_REBALANCE}, /* It names no node. */
-                 {&message.kind, 7},
+                 {&message.kind, CLUSTER_ORDER_LEADERS + 1},
                  {&message.state, 6},
                  {&message.by, 3},
                  {&message.step, CLUSTER_STEP_END},

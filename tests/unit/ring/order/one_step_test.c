@@ -65,6 +65,13 @@ static struct cluster_order removal(uint32_t shard)
     return order_of(CLUSTER_ORDER_REMOVE_SHARD, (struct cluster_shard_wish){.removed = shard});
 }
 
+static struct cluster_order balance(enum cluster_order_kind kind, enum cluster_measure by)
+{
+    struct cluster_order order = order_of(kind, (struct cluster_shard_wish){0});
+    order.by = by;
+    return order;
+}
+
 /* Gives the order, and makes its changes. No data moves yet. */
 static void begin(struct cluster_order order)
 {
@@ -145,6 +152,8 @@ Test(order_one_step, the_new_orders_need_their_level)
     leave.kind = CLUSTER_ORDER_REPLACE;
     rig.map.feature_level = CLUSTER_LEVEL_SAFE - 1;
     cr_assert_eq(send_order(rebalance(CLUSTER_BY_VNODES, 0, 0)), TORC_INVALID);
+    cr_assert_eq(send_order(balance(CLUSTER_ORDER_REPLICAS, CLUSTER_BY_VNODES)), TORC_INVALID);
+    cr_assert_eq(send_order(balance(CLUSTER_ORDER_LEADERS, CLUSTER_BY_VNODES)), TORC_INVALID);
     cr_assert_eq(send_order(leave), TORC_INVALID);
     cr_assert_eq(rig.map.order.number, 0);
 }
@@ -290,4 +299,149 @@ Test(order_one_step, single_nodes_join_and_leave_without_a_change_of_shards)
     cr_assert_str_eq(cluster_order_name(&rig.map.order), "node remove");
     cr_assert(rig.map.node_count == 3 && rig.map.group_count == 4);
     cr_assert(!rig.map.order.has_set_targets && !rig.map.balancing.is_chosen);
+}
+
+/* ---- Replicas ---- */
+
+Test(order_one_step, replicas_even_out_by_each_measure_and_nothing_else_changes)
+{
+    for (enum cluster_measure by = CLUSTER_BY_VNODES; by <= CLUSTER_BY_SIZE; by++) {
+        rig_init((struct rig_shape){3, 1, 4, 6});
+        rig_add_machine(1);
+        cr_assert_eq(preview(balance(CLUSTER_ORDER_REPLICAS, by)), TORC_OK);
+        cr_assert(plan.replicas.figures.count == 3 && plan.replicas.figures.by == by);
+        begin(balance(CLUSTER_ORDER_REPLICAS, by));
+        cr_assert(!rig_step() && rig.verdict.wait == ORDER_WAIT_REPLICAS);
+        cr_assert(rig.verdict.bytes_left == 48 * MIB &&
+                  rig.verdict.step == CLUSTER_STEP_LATE_REPLICAS);
+        finish();
+        cr_assert(rig_replicas_on(4) == 3 && rig.copied == 48 * MIB);
+        cr_assert(last_decision()->cause == CLUSTER_CAUSE_OPERATOR && last_decision()->count == 3);
+        cr_assert(rig.map.group_count == 5 && !rig.map.balancing.is_chosen);
+        rig_fini();
+    }
+    rig_init((struct rig_shape){3, 1, 1, 6});
+}
+
+/* A node is down, and then copies are under way. Neither holds the step up, and their shards stay as they are. */
+Test(order_one_step, a_balance_of_replicas_spares_shards_in_trouble_or_in_motion)
+{
+    rig_init((struct rig_shape){5, 1, 9, 6});
+    rig_add_machine(1);
+    rig_set_liveness(1, CLUSTER_SILENT);
+    begin(balance(CLUSTER_ORDER_REPLICAS, CLUSTER_BY_VNODES));
+    cr_assert_gt(rig_replicas_on(6), 0);
+    rig_add_machine(1);
+    begin(balance(CLUSTER_ORDER_REPLICAS, CLUSTER_BY_VNODES));
+    for (uint32_t g = 0; g < rig.map.group_count; g++) {
+        const struct cluster_map_group *group = &rig.map.groups[g];
+        cr_assert(cluster_map_replica_on(group, 1) == NULL || group->replica_count == 3);
+        cr_assert(cluster_map_replica_on(group, 6) == NULL ||
+                  cluster_map_replica_on(group, 7) == NULL);
+    }
+    finish();
+    cr_assert_eq(rig_replicas_on(1), 6);
+}
+
+Test(order_one_step, a_cancel_keeps_the_replicas_that_have_arrived_and_gives_up_the_others)
+{
+    rig_init((struct rig_shape){3, 1, 7, 6});
+    rig_add_machine(1);
+    begin(balance(CLUSTER_ORDER_REPLICAS, CLUSTER_BY_VNODES));
+    cr_assert_eq(rig_replicas_on(4), 6);
+    rig_work(2);
+    cr_assert_eq(rig_cancel(), TORC_OK);
+    finish();
+    rig_work(UINT32_MAX);
+    cr_assert(rig_replicas_on(4) == 2 && rig.map.order.state == CLUSTER_ORDER_CANCELLED);
+}
+
+/* The preview has all moves, although the cluster needs several plans for them. */
+Test(order_one_step, a_large_balance_of_replicas_continues_plans_that_are_cut_short)
+{
+    rig_init((struct rig_shape){3, 1, 1023, 10});
+    rig_add_machine(1);
+    cr_assert_eq(preview(balance(CLUSTER_ORDER_REPLICAS, CLUSTER_BY_VNODES)), TORC_OK);
+    cr_assert_eq(plan.replicas.figures.count, 768);
+    run(balance(CLUSTER_ORDER_REPLICAS, CLUSTER_BY_VNODES));
+    cr_assert(rig_replicas_on(4) == 768 && rig.map.balancing.decision_count > 1);
+}
+
+/* ---- Leaders ---- */
+
+static uint32_t leaders[7], unfit[7];
+
+/* Node 1 leads all six shards. */
+static void pile_leaders(enum cluster_measure by)
+{
+    for (uint32_t g = 1; g <= 6; g++)
+        leaders[g] = 1;
+    cr_assert_eq(send_order(balance(CLUSTER_ORDER_LEADERS, by)), TORC_OK, "%s", text);
+}
+
+/* Takes the order to its end, with hand-overs that succeed at once. Returns their number. */
+static size_t move_leaders(const uint32_t *known_unfit)
+{
+    size_t count = 0;
+    while (cluster_order_is_under_way(&rig.map.order)) {
+        struct order_facts facts = rig_facts();
+        facts.leaders = leaders;
+        facts.unfit = known_unfit;
+        struct order_changes *changes = order_step(&facts, &rig.verdict);
+        const struct order_handovers *handovers = order_changes_handovers(changes);
+        for (size_t i = 0; handovers != NULL && i < handovers->count; i++, count++)
+            leaders[handovers->groups[i]] = handovers->nodes[i];
+        cr_assert_eq(
+            cluster_change_apply(&rig.map, order_changes_next(changes, &rig.map.order), &text),
+            TORC_OK);
+        order_changes_free(changes);
+    }
+    return count;
+}
+
+static uint32_t led_by(uint32_t node)
+{
+    uint32_t count = 0;
+    for (uint32_t g = 1; g <= 6; g++)
+        count += leaders[g] == node;
+    return count;
+}
+
+Test(order_one_step, the_map_keeps_weighed_leaders_until_a_balance_by_numbers)
+{
+    rig_init((struct rig_shape){3, 1, 6, 6});
+    pile_leaders(CLUSTER_BY_SIZE);
+    cr_assert(move_leaders(NULL) == 4 && led_by(2) == 2 && led_by(3) == 2);
+    for (uint32_t g = 1; g <= 6; g++)
+        cr_assert_eq(rig.map.groups[g].wanted_leader, leaders[g]);
+    pile_leaders(CLUSTER_BY_VNODES);
+    cr_assert(move_leaders(NULL) == 4 && led_by(2) == 2 && led_by(3) == 2);
+    for (uint32_t g = 1; g <= 6; g++)
+        cr_assert_eq(rig.map.groups[g].wanted_leader, 0);
+}
+
+/* Node 3 is down, and then all its replicas lag. The map must not shun it for good. */
+Test(order_one_step, a_node_that_cannot_lead_gets_no_shard_and_the_map_no_wanted_leaders)
+{
+    rig_init((struct rig_shape){3, 1, 6, 6});
+    for (int lags = 0; lags <= 1; lags++) {
+        rig_set_liveness(4, lags ? CLUSTER_ALIVE : CLUSTER_SILENT);
+        for (uint32_t g = 1; g <= 6; g++)
+            unfit[g] = 1 << 2;
+        pile_leaders(CLUSTER_BY_SIZE);
+        cr_assert(move_leaders(lags ? unfit : NULL) == 3 && led_by(2) == 3);
+        for (uint32_t g = 1; g <= 6; g++)
+            cr_assert_eq(rig.map.groups[g].wanted_leader, 0);
+    }
+}
+
+Test(order_one_step, a_balance_of_leaders_refuses_other_orders_and_its_cancel_moves_nothing)
+{
+    rig_init((struct rig_shape){3, 1, 6, 6});
+    pile_leaders(CLUSTER_BY_SIZE);
+    cr_assert_eq(send_order(rebalance(CLUSTER_BY_VNODES, 0, 0)), TORC_CONDITION);
+    cr_assert_not_null(strstr(text, "leader balance --watch"));
+    cr_assert_eq(rig_cancel(), TORC_OK);
+    cr_assert(move_leaders(NULL) == 0 && rig.map.order.state == CLUSTER_ORDER_CANCELLED);
+    cr_assert_eq(rig.map.groups[1].wanted_leader, 0);
 }

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 
 #include "ring/cluster/change.h"
+#include "ring/cluster/order_change.h"
 #include "tests/lib/counting.h"
 #include "tests/unit/ring/order/rig.h"
 
@@ -123,4 +124,68 @@ Test(order_runner, the_time_left_follows_the_rate)
     }
     cr_assert(rig.map.order.state == CLUSTER_ORDER_DONE && estimates > 0);
     end();
+}
+
+/* Shard 4 has no vnodes, and its leader counts all the same. */
+static void report_leaders(const uint32_t leaders[5], uint64_t round)
+{
+    for (uint32_t shard = 1; shard <= 4; shard++)
+        order_runner_take_report(runner, &rig.map, now_ms, leaders[shard],
+                                 &(Torc__Wire__GroupUsage){.group = shard, .round = round});
+}
+
+static void begin_leader_balance(void)
+{
+    rig_init((struct rig_shape){3, 1, 4, 6});
+    for (uint32_t v = 0; v < 64; v++)
+        rig.map.owners[v] = rig.map.targets[v] = 1 + v % 3;
+    const struct cluster_order wish = {.kind = CLUSTER_ORDER_LEADERS, .wish.command = 1};
+    cr_assert_eq(cluster_order_give(&rig.map.order, &rig.map, &wish, &(struct wire_sentence){0}),
+                 TORC_OK);
+    runner = order_runner_new(&rig.map);
+}
+
+/* Returns the number of hand-overs, or -1 if the turn has no step for leaders. */
+static int hand_over(void)
+{
+    const char *text;
+    const Torc__Wire__Place *change = turn();
+    const struct order_handovers *handovers = order_runner_handovers(runner);
+    cr_assert(change == NULL || cluster_change_apply(&rig.map, change, &text) == TORC_OK);
+    return handovers == NULL ? -1 : (int)handovers->count;
+}
+
+Test(order_runner, leaders_are_planned_again_only_from_reports_after_the_hand_overs)
+{
+    static const uint32_t before[] = {0, 1, 1, 1, 1}, after[] = {0, 1, 1, 2, 3};
+    begin_leader_balance();
+    cr_assert_eq(hand_over(), -1);
+    report_leaders(before, 1);
+    cr_assert_eq(hand_over(), 2);
+    report_leaders(before, 1);
+    cr_assert(hand_over() == -1 && hand_over() == -1);
+    cr_assert_eq(order_runner_progress(runner, &rig.map.order)->verdict.wait, ORDER_WAIT_LEADERS);
+    report_leaders(after, 2);
+    report_leaders(before, 1); /* The old leader has not noticed its successor yet. */
+    cr_assert(hand_over() == 0 && hand_over() == -1);
+    cr_assert_eq(rig.map.order.state, CLUSTER_ORDER_DONE);
+    order_runner_free(runner);
+    rig_fini();
+}
+
+Test(order_runner, hand_overs_that_fail_get_rarer_and_end)
+{
+    uint64_t tried_ms = 0, pause_ms = 0;
+    begin_leader_balance();
+    while (cluster_order_is_under_way(&rig.map.order) && now_ms < 20000) {
+        report_leaders((uint32_t[]){0, 1, 1, 1, 1}, 1);
+        if (hand_over() < 0)
+            continue;
+        cr_assert(tried_ms == 0 || now_ms - tried_ms > pause_ms);
+        pause_ms = tried_ms == 0 ? 0 : now_ms - tried_ms;
+        tried_ms = now_ms;
+    }
+    cr_assert(rig.map.order.state == CLUSTER_ORDER_DONE && pause_ms > 3000);
+    order_runner_free(runner);
+    rig_fini();
 }

@@ -82,9 +82,7 @@ Test(status_order, the_leader_of_shard_0_tells_the_progress)
 
 Test(status_order, an_order_that_has_ended_is_only_in_the_json)
 {
-    cr_assert_eq(admin_status_order_refuse(status.map), 1);
     status.map->order.state = CLUSTER_ORDER_STOPPED;
-    cr_assert_eq(admin_status_order_refuse(status.map), 0);
     cr_assert_eq(shown()[0], '{');
     SAYS("\"step\":null");
     status.map->order = (struct cluster_order){0};

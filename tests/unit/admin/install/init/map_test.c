@@ -9,7 +9,7 @@
 #include "admin/client/map.h"
 #include "lib/base/alloc.h"
 #include "lib/base/version.h"
-#include "ring/plan/nodes/balance.h"
+#include "ring/plan/nodes/replica_plan.h"
 #include "ring/cluster/codec.h"
 
 static struct admin_map_spec spec;
@@ -154,13 +154,17 @@ Test(map, replicas_are_apart_and_even)
                                             {"aaaaaa", "xxyyzz"},   {"aabbccdd", "xxxxyyzz"},
                                             {"abcdef", "xxxyyy"},   {"aaabbcdde", NULL}};
     static const enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
-    static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
+    static const struct cluster_shard_facts sizes[CLUSTER_GROUPS_MAX];
+    static const struct cluster_disk disks[CLUSTER_MAP_NODES_MAX];
+    static struct cluster_replica_plan plan;
     for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
         for (uint32_t shards = 1; shards <= 24; shards++) {
             struct cluster_map map;
             read_labelled(labels[i][0], labels[i][1], shards, &map);
-            cr_assert_eq(cluster_balance_plan(&map, liveness, steps), 0, "%s, %u shards",
-                         labels[i][0], shards);
+            cluster_replica_plan(&(struct cluster_facts){&map, liveness, sizes, disks},
+                                 &(struct cluster_plan_options){.is_exact = true},
+                                 CLUSTER_DRAINED_STAY, &plan);
+            cr_assert_eq(plan.figures.count, 0, "%s, %u shards", labels[i][0], shards);
             cluster_map_fini(&map);
         }
     }

@@ -2,20 +2,27 @@
 
 #include <criterion/criterion.h>
 
+#include "ring/plan/nodes/replica_plan.h"
 #include "tests/unit/ring/cluster/random_map.h"
 
 static struct cluster_map map;
-static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
+static struct cluster_replica_plan plan;
+static uint64_t work_max;
 static enum cluster_liveness liveness[RANDOM_MAP_NODES_MAX];
 
 /* Carries plans out until one is empty. Returns how many were not. */
 static int balance(void)
 {
-    int plans = 0;
-    for (size_t count; (count = cluster_balance_plan(&map, liveness, steps)) > 0 && plans < 10;
-         plans++)
-        random_map_carry_out(&map, steps, count);
-    return plans;
+    static const struct cluster_shard_facts shards[CLUSTER_GROUPS_MAX];
+    static const struct cluster_disk disks[RANDOM_MAP_NODES_MAX];
+    const struct cluster_plan_options options = {.is_exact = true, .work_max = work_max};
+    for (int plans = 0;; plans++) {
+        cluster_replica_plan(&(struct cluster_facts){&map, liveness, shards, disks}, &options,
+                             CLUSTER_DRAINED_STAY, &plan);
+        if (plan.figures.count == 0 || plans == 100)
+            return plans;
+        random_map_carry_out(&map, plan.steps, plan.figures.count);
+    }
 }
 
 /* Adds one to the load of each node of the set, or takes one away. */
@@ -108,4 +115,21 @@ Test(cluster_balance, it_spares_nodes_in_trouble)
         cluster_map_fini(&map);
     }
     cr_assert_gt(moves, 500);
+}
+
+/* With the least work, each plan makes one chain of moves. Together they leave nothing for a plan without a limit. */
+Test(cluster_balance, plans_that_are_cut_short_reach_the_same_end)
+{
+    struct base_prng prng = base_prng_seeded(4);
+    int most = 0;
+    for (int round = 0; round < 200; round++) {
+        random_map_draw(&map, &prng, RANDOM_MAP_NODES_MAX, 30);
+        work_max = 1;
+        const int plans = balance();
+        most = plans > most ? plans : most;
+        work_max = 0;
+        cr_assert_eq(balance(), 0, "round %d", round);
+        cluster_map_fini(&map);
+    }
+    cr_assert_gt(most, 3);
 }

@@ -19,10 +19,12 @@ import tarfile
 import tempfile
 import threading
 import time
+from collections.abc import Callable, Iterator
 
 from released import Client, digest, record
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+ROOT = f"{HERE}/../.."
 SEGMENT_SIZE = 20 << 20  # The smallest that torc-shard takes.
 FLUSHED_DATABASE = "7"  # None of those that swap_databases fills.
 EXPIRY_MS = 4102444800000  # The year 2100.
@@ -34,6 +36,23 @@ SPARE_NODE = 6
 PAUSE_S = 0.03  # Between the writes of one writer, so that the archive stays small.
 PART_SIZE = 256 << 10  # A value of this size fills a part of a long transaction.
 FILL = b"for i = 1, ARGV[2] do redis.call('SET', ARGV[1] .. i, string.rep('x', ARGV[3])) end"
+ROUND_WRITERS = 6  # A router forms rounds when four connections write to several shards.
+ROUTER_PAUSES = 10  # Each meets a round before its decision, after it, or not at all.
+ROUTER_PAUSE_S = 1.2  # Shards ask about a round after half a second.
+QUOTAS = {"3": {"bytes": 1 << 30, "full": False}, "9": {"bytes": 4, "full": True}}
+TENANTS = {"cy": {"password": "third password",
+                  "rules": ["db=0,3", "connections=50", "commands/s=5000", "bytes/s=20000000"]}}
+# What the replay of the archive must meet, in the words of replay/contents.c. Timing decides about some of them.
+CONTENTS = {
+    "log": ["ROUND_PREPARE", "ROUND_DECIDE", "ROUND_COMMIT", "TXN_RUN_LISTED", "TXN_DENY_PLACE", "LOCK_PATTERN",
+            "REPORTED", "request that owes messages", "move with expired records",
+            "flag SMALL", "flag RANGE", "flag MOVES_PAGES", "flag PUSHES_POPPED", "flag EXPIRES_LATER",
+            "flag PASSES_PARTS", "flag AVOIDS_PARTS", "quota", "reached quota", "order with weights",
+            "order shard add", "order shard remove", "order rebalance", "order replica balance",
+            "order leader balance"],
+    "stored": ["row e", "row g", "row M", "bytes of databases", "lock on a pattern",
+               "attempt that holds some databases", "quota", "reached quota", "order of one step"],
+}
 
 
 class Cluster:
@@ -45,7 +64,7 @@ class Cluster:
     def run(self, command, *arguments, check=True):
         """Runs `./dev COMMAND` for this cluster, and returns what it prints."""
         line = ["./dev", command, "--dir", self.directory, *arguments]
-        return subprocess.run(line, cwd=f"{HERE}/../..", check=check, stdout=subprocess.PIPE).stdout
+        return subprocess.run(line, cwd=ROOT, check=check, stdout=subprocess.PIPE).stdout
 
     def admin(self, *arguments):
         return json.loads(self.run("admin", "--", *arguments, "--json"))
@@ -104,27 +123,65 @@ class Writer:
         self.together[f"{prefix}:a"] = 1
 
 
-class Load:
-    """Writers that go on until the router is killed."""
+Step = Callable[[Writer, str, int], None]  # Gets a name that no other writer has, and counts from 0.
 
-    def __init__(self, port):
-        self.killed = False
+
+def write_slowly(writer: Writer, name: str, step: int) -> None:
+    writer.set(f"load:{name}:{step % 100}".encode(), b"%d " % step * (step % 50))
+    writer.increment(f"count:{name}:{step % 10}")
+    if step % 10 == 0:
+        writer.set_four(f"four:{name}:{step}")
+    time.sleep(PAUSE_S)
+
+
+def write_in_round(writer: Writer, name: str, step: int) -> None:
+    """The counter shows whether a part has run twice."""
+    prefix, counter = f"round:{name}:{step}", f"count:{name}:{step % 10}"
+    writer.together[f"{prefix}:a"] = None
+    count = writer.counters.pop(counter, 0) + 1
+    pairs = [word for letter in "abcd" for word in (f"{prefix}:{letter}".encode(), b"1")]
+    assert writer.client.run([[b"MSET", *pairs], [b"INCR", counter.encode()]]) == [b"OK", count]
+    writer.together[f"{prefix}:a"], writer.counters[counter] = 1, count
+
+
+def publish(writer: Writer, name: str, step: int) -> None:
+    commands = [b"MULTI", b"SET published:%s %d" % (name.encode(), step), b"PUBLISH news message", b"EXEC"]
+    assert writer.client.run([command.split() for command in commands])[-1][0] == b"OK"
+    time.sleep(PAUSE_S)
+
+
+def lock_pattern(writer: Writer, name: str, _: int) -> None:
+    commands = [b"MULTI", b"KEYS {%s}:*" % name.encode(), b"SET {%s}:listed 1" % name.encode(), b"EXEC"]
+    assert writer.client.run([command.split() for command in commands])[-1][1] == b"OK"
+
+
+def flush(writer: Writer, _name: str, _step: int) -> None:
+    assert writer.client.run([[b"SELECT", FLUSHED_DATABASE.encode()], [b"FLUSHDB"]]) == [b"OK"] * 2
+
+
+class Load:
+    """A writer for each of the steps, which it repeats until `stop`, or until the router is killed."""
+
+    def __init__(self, port: int, name: str, steps: list[Step]) -> None:
+        self.killed = self.stopped = False
         self.flaw = None
-        self.writers = [Writer(port) for _ in range(WRITERS)]
-        self.threads = [threading.Thread(target=self.write, args=(i,), daemon=True) for i in range(WRITERS)]
+        self.writers = [Writer(port) for _ in steps]
+        self.threads = [threading.Thread(target=self.write, args=(step, writer, f"{name}{i}"), daemon=True)
+                        for i, (step, writer) in enumerate(zip(steps, self.writers))]
         for thread in self.threads:
             thread.start()
 
-    def write(self, number):
-        writer, step = self.writers[number], 0
+    def stop(self) -> list[Writer]:
+        self.stopped = True
+        self.join()
+        return self.writers
+
+    def write(self, take: Step, writer: Writer, name: str) -> None:
+        step = 0
         try:
-            while True:
-                writer.set(b"load:%d:%d" % (number, step % 100), b"%d " % step * (step % 50))
-                writer.increment(f"count:{number}:{step % 10}")
-                if step % 10 == 0:
-                    writer.set_four(f"four:{number}:{step}")
+            while not self.stopped:
+                take(writer, name, step)
                 step += 1
-                time.sleep(PAUSE_S)
         except (OSError, AssertionError) as error:
             if not self.killed:
                 self.flaw = error
@@ -236,6 +293,74 @@ def write_fields_and_producers(port: int) -> dict[str, str]:
     return {read: digest(client.run([read.encode().split()])[0]) for read in reads}
 
 
+def write_on_shards(port: int) -> dict[str, str]:
+    """Leaves the operations that have flags of their own in the logs. Returns as above."""
+    client = Client(port)
+    elements = " ".join(f"element{i}" for i in range(700))
+    scores = " ".join(f"{i} member{i}" for i in range(700))
+    for write in (f"RPUSH {{q}}old {elements}", "RENAME {q}old {q}jobs", "LREM {q}jobs 1 element5",
+                  "BLMOVE {q}jobs {q}taken LEFT RIGHT 1", f"ZADD {{q}}due {scores}", "ZREMRANGEBYSCORE {q}due 10 20",
+                  "MSET {q}a 1 {q}b 2"):
+        client.run([write.encode().split()])
+    client.run([[b"INCR", b"{q}a"], [b"SETBIT", b"{q}bits", b"200000", b"1"], [b"INCR", b"{q}b"]])
+    client.run([[b"EVAL", b"return redis.call('SET', KEYS[1], redis.call('GET', KEYS[1]) * 2)", b"1", b"{q}a"]])
+    for i in range(20):  # Some of these meet a key that has expired, and that the leader has not removed yet.
+        client.run([[b"SET", b"{q}brief", b"%d" % i, b"PX", b"1"]])
+    reads = ["EXISTS {q}old", "LRANGE {q}jobs 0 -1", "LRANGE {q}taken 0 -1", "ZRANGE {q}due 0 -1 WITHSCORES"]
+    reads += ["MGET {q}a {q}b", "BITPOS {q}bits 1"]
+    return {read: digest(client.run([read.encode().split()])[0]) for read in reads}
+
+
+@contextlib.contextmanager
+def subscriber(port: int, channel: bytes) -> Iterator[None]:
+    """A commit owes messages only while somebody listens."""
+    client = Client(port)
+    client.run([[b"SUBSCRIBE", channel]])
+    with client.file:
+        yield
+
+
+def write_with_messages(port: int) -> None:
+    """Leaves commits that owe messages in the logs, and writes whose expiries must be notified."""
+    writer = Writer(port)
+    assert writer.client.run([[b"CONFIG", b"SET", b"notify-keyspace-events", b"Ex$"]]) == [b"OK"]
+    with subscriber(port, b"news"), subscriber(port, b"__keyevent@0__:expired"):
+        for step in range(10):
+            publish(writer, "early", step)
+            writer.client.run([[b"SET", b"notified:%d" % step, b"value", b"PX", b"1"]])
+    assert writer.client.run([[b"CONFIG", b"SET", b"notify-keyspace-events", b""]]) == [b"OK"]
+
+
+def interrupt_rounds(cluster: Cluster, port: int) -> list[Writer]:
+    """Leaves rounds in the logs that their router has ended, and others that the shards have run or denied."""
+    router = cluster.running()["r1"]
+    load = Load(port, "paused", [write_in_round] * ROUND_WRITERS)
+    for _ in range(ROUTER_PAUSES):
+        time.sleep(0.2)
+        os.kill(router, signal.SIGSTOP)
+        try:
+            time.sleep(ROUTER_PAUSE_S)
+        finally:
+            os.kill(router, signal.SIGCONT)
+    return load.stop()
+
+
+def limit_tenants(cluster: Cluster, port: int) -> None:
+    """Leaves quotas in the map, and a user with rules on databases and limits."""
+    for database, quota in QUOTAS.items():
+        cluster.run("admin", "--", "quota", "set", database, str(quota["bytes"]), "--yes")
+    for name, tenant in TENANTS.items():
+        rules = ["on", f">{tenant['password']}", "~*", "+@read", "+select", *tenant["rules"]]
+        assert Client(port).run([[b"ACL", b"SETUSER", name.encode(), *map(str.encode, rules)]]) == [b"OK"]
+
+
+def take_backup(cluster: Cluster) -> None:
+    """Leaves a backup with a quota that the cluster no longer has, so a restore must name the difference."""
+    cluster.run("admin", "--", "quota", "set", "5", "7MiB", "--yes")
+    cluster.admin("backup", f"{cluster.directory}/backup")
+    cluster.run("admin", "--", "quota", "set", "5", "0", "--yes")
+
+
 def store_code(port: int) -> dict[str, str]:
     """Leaves a flushed script, a loaded one and a library. Returns commands with their replies."""
     client = Client(port)
@@ -274,6 +399,21 @@ def weights(shards):
     return [word for shard, weight in shards.items() for word in ("--weight", f"{shard}={weight}")]
 
 
+def give_orders_of_one_step(cluster: Cluster) -> None:
+    """Leaves an order of each such kind in the log of shard 0. The cluster ends with the shards that it had."""
+    added = cluster.admin("shard", "add", "--count", "2", "--replicas", "1", "--yes")["added"]
+    (first, crowded), (second, other) = ((str(item["shard"]), str(item["nodes"][0])) for item in added)
+    cluster.admin("replica", "replace", second, other, "--to", crowded, "--yes")
+    cluster.admin("replica", "balance", "--yes")
+    for weight in (1, 0):
+        cluster.admin("rebalance", "--yes", *weights({1: 100, 2: 100, 3: 100, first: weight, second: 0}))
+    for shard in (first, second):
+        cluster.admin("shard", "remove", shard, "--yes")
+    for shard in "123":
+        cluster.admin("leader", "transfer", shard, "1")
+    cluster.admin("leader", "balance")
+
+
 def recover(cluster: Cluster) -> None:
     """Leaves a note of a recovery on node 1, its report in the map, and a row about it in each shard."""
     def applied() -> set[tuple[int, int]]:
@@ -289,15 +429,15 @@ def recover(cluster: Cluster) -> None:
 
 def replace_replicas(cluster: Cluster) -> None:
     """Leaves changes of members in the logs, installed snapshots in the states, and former nodes in the map."""
-    cluster.run("replace", "s2")
-    cluster.run("replace", "s3")
+    cluster.run("replace", "s2", "--yes")
+    cluster.run("replace", "s3", "--yes")
     cluster.admin("replica", "replace", "1", "4", "--yes")
 
 
 def label_nodes(cluster: Cluster) -> None:
     """Leaves a zone for each node in the map, beside its host, and a preferred zone."""
     for node in PROCESS_OF_NODE:
-        cluster.run("admin", "--", "node", "zone", str(node), f"zone-{node}")
+        cluster.run("admin", "--", "node", "zone", str(node), f"zone-{node}", "--yes")
     cluster.run("admin", "--", "leader", "prefer", "zone-4")
 
 
@@ -343,7 +483,7 @@ def store_settings(cluster: Cluster) -> None:
 
 def add_spare_node(cluster: Cluster, port: int) -> subprocess.Popen:
     """Adds a node without replicas, whose data is not in the archive. Returns its process."""
-    program, directory = f"{HERE}/../../bazel-bin/shard/driver/torc-shard", f"{cluster.directory}-spare"
+    program, directory = f"{ROOT}/bazel-bin/shard/driver/torc-shard", f"{cluster.directory}-spare"
     settings = {"cluster": json.loads(cluster.run("admin", "--", "status", "--json", check=False))["cluster"],
                 "dir": directory, "listen": f"tcp://127.0.0.1:{port + 9}", "zone": "zone-1", "memory": "256MiB"}
     words = ["format", "--dir", directory, "--cluster", settings["cluster"], "--segment-size", str(SEGMENT_SIZE)]
@@ -396,7 +536,7 @@ class Stages:
 def pack(path, directory, manifest):
     with open(f"{directory}/manifest.json", "w") as file:
         json.dump(manifest, file)
-    names = ["cluster.json", "manifest.json", "archive"] + [f"s{node}" for node in (1, 2, 3)]
+    names = ["cluster.json", "manifest.json", "archive", "backup"] + [f"s{node}" for node in (1, 2, 3)]
 
     def plain(member):
         """Leaves out RocksDB's own log, and who made the archive when."""
@@ -411,27 +551,50 @@ def pack(path, directory, manifest):
             tar.add(f"{directory}/{name}", name, filter=plain)
 
 
+def check_contents(directory: str) -> None:
+    """Exits unless the replay meets all of CONTENTS."""
+    found = set()
+    for node in ("s1", "s2", "s3"):
+        copy = f"{directory}-{node}"  # The replay changes the directory.
+        subprocess.run(["cp", "--recursive", "--sparse=always", f"{directory}/{node}", copy], check=True)
+        line = [f"{ROOT}/bazel-bin/tests/released/replay/replay", copy, "--contents"]
+        found.update(subprocess.run(line, check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines())
+    if missing := {f"{where}: {what}" for where, kinds in CONTENTS.items() for what in kinds} - found:
+        sys.exit(f"the cluster's data lacks {sorted(missing)}; try again")
+
+
 def make(commit, port, directory):
     cluster = Cluster(directory, port)
     cluster.admin("upgrade", "--yes")
     cluster.admin("limits", "--key-size-max", "8KiB", "--yes")  # Settings in the map and in the logs.
     cluster.admin("index", "add", "key:")
     databases = swap_databases(port)
+    limit_tenants(cluster, port)
+    take_backup(cluster)  # Early, so that it is small.
     writers = [write_keys(port)]
     collections = write_collections(port)
     code = store_code(port)
     access_keys, users = store_access(cluster, port)
+    # A replay from slot 1 ends at the recovery, and one from the stored state has only the last seconds.
+    collections |= write_on_shards(port)
+    write_with_messages(port)
+    writers += interrupt_rounds(cluster, port)
+    give_orders_of_one_step(cluster)
     recover(cluster)
     replace_replicas(cluster)
     label_nodes(cluster)
     store_settings(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
-    with record(f"{HERE}/../../bazel-bin/admin/torc-admin", directory):  # The journals keep all later changes.
+    with record(directory, f"{ROOT}/bazel-bin/admin/torc-admin"):  # The journals keep all later changes.
         collections |= write_hyperloglogs(port)  # Late, so that the logs still have the entries.
         collections |= write_fields_and_producers(port)
         collections |= write_long_string_and_flush(port)
+    # Nodes store their state when a node joins or leaves. So the work under way at these two moments is in the
+    # archive's rows: the first on the node that remove_shards kills, and the second on the others.
+    flushes = Load(port, "flush", [flush] * 3)  # So that one is nearly always prepared.
     spare = add_spare_node(cluster, port)
-    load = Load(port)
+    flushes.stop()
+    load = Load(port, "", [write_slowly] * WRITERS)
     remove_shards(cluster, added)
     choose_balancing(cluster)
     _, removed, ready, closing = (item["shard"] for item in added)
@@ -440,14 +603,15 @@ def make(commit, port, directory):
     assert removed not in cluster.shards()
     assert "being removed" in cluster.shards()[closing]["problem"]
     cluster.admin("shard", "remove", str(ready), "--yes", "--detach")
-    give_order(cluster, spare)  # Last, since the map refuses `shard remove` beside an order.
-    assert cluster.admin("move", "list")["left"] > 0
-    stages = Stages(port)
-    load.killed = True
-    cluster.kill(pids)
+    with subscriber(port, b"news"):
+        busy = Load(port, "busy", [write_in_round] * ROUND_WRITERS + [lock_pattern] * 2 + [publish])
+        give_order(cluster, spare)  # Last, since the map refuses `shard remove` beside an order.
+        assert cluster.admin("move", "list")["left"] > 0
+        stages = Stages(port)
+        load.killed = busy.killed = True
+        cluster.kill(pids)
     stages.check_after_kill()
-    load.join()
-    writers += load.writers
+    writers += load.stop() + busy.stop()
     rows = {key: row for writer in writers for key, row in writer.rows.items()}
     rows.update(dict.fromkeys(stages.COMMITTED, [hashlib.sha256(b"x" * PART_SIZE).hexdigest(), None]))
     return {
@@ -463,6 +627,8 @@ def make(commit, port, directory):
         "code": code,
         "access_keys": access_keys,
         "users": users,
+        "tenants": TENANTS,
+        "quotas": QUOTAS,
         "removed": [removed, closing, ready],
     }
 
@@ -479,12 +645,15 @@ def main():
         sys.exit("commit your changes first: the archive is named after the commit that wrote its data")
     commit = git("rev-parse", "--short=7", "HEAD")
     path = f"{HERE}/{commit}.tar.xz"
+    subprocess.run(["tools/bazel", "build", "//tests/released/replay"], cwd=ROOT, check=True)
     with tempfile.TemporaryDirectory() as scratch:
         directory = f"{scratch}/cluster"
         try:
-            pack(path, directory, make(commit, port, directory))
+            manifest = make(commit, port, directory)
+            check_contents(directory)
+            pack(path, directory, manifest)
         finally:
-            subprocess.run(["./dev", "down", "--dir", directory], cwd=f"{HERE}/../..", stdout=subprocess.DEVNULL)
+            subprocess.run(["./dev", "down", "--dir", directory], cwd=ROOT, stdout=subprocess.DEVNULL)
     print(f"{path}: {os.path.getsize(path)} bytes")
 
 

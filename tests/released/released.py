@@ -74,7 +74,7 @@ class Client:
             return [self.read() for _ in range(int(rest))]
         if kind == b"+":
             return rest
-        if line.startswith((b"-NOPERM", b"-WRONGPASS")):
+        if line.startswith((b"-NOPERM", b"-WRONGPASS", b"-OOM")):
             return line.split()[0]
         raise AssertionError(f"reply {line!r}")
 
@@ -164,6 +164,17 @@ def check(archive):
         found = Client(wanted["port"]).run([*logins, [b"EXISTS", b"key:0"], [b"EXISTS", b"other"]])
         expect("the user", name, found, [b"-WRONGPASS", b"OK", 1, b"-NOPERM"])
 
+    for name, tenant in wanted.get("tenants", {}).items():
+        listed = next(line for line in client.run([[b"ACL", b"LIST"]])[0] if line.split()[1] == name.encode())
+        expect("the lost rules of", name, set(tenant["rules"]) - set(listed.decode().split()), set())
+        login = [b"AUTH", name.encode(), tenant["password"].encode()]
+        found = Client(wanted["port"]).run([login, [b"SELECT", b"3"], [b"GET", b"which"], [b"SELECT", b"9"]])
+        expect("the tenant", name, found, [b"OK", b"OK", b"3", b"-NOPERM"])
+
+    for database, quota in wanted.get("quotas", {}).items():
+        found = client.run([[b"SELECT", database.encode()], [b"SET", b"which", b"other", b"NX"]])
+        expect("a write under the quota of database", database, found, [b"OK", b"-OOM" if quota["full"] else None])
+
     for flaw in flaws[:20]:
         print(flaw)
     if flaws:
@@ -173,19 +184,19 @@ def check(archive):
 
 
 @contextlib.contextmanager
-def record(directory: str) -> Iterator[None]:
+def record(directory: str, admin: str = ADMIN) -> Iterator[None]:
     """Records the cluster's history. Before and after the block it waits for a new complete point."""
     def wait_for_point() -> None:
         start = time.time()
         while time.time() < start + 120 and recorder.poll() is None:
-            listed = subprocess.run([ADMIN, "history", "list", archive, "--json"], capture_output=True).stdout
+            listed = subprocess.run([admin, "history", "list", archive, "--json"], capture_output=True).stdout
             if (json.loads(listed).get("newest") or {"time_ms": 0})["time_ms"] > 1000 * start:
                 return
             time.sleep(0.2)
         sys.exit("the recorder has made no complete point")
 
     archive = f"{directory}/archive"
-    recorder = subprocess.Popen([ADMIN, "history", "record", archive, "--keep", "forever", "--dir", directory])
+    recorder = subprocess.Popen([admin, "history", "record", archive, "--keep", "forever", "--dir", directory])
     try:
         wait_for_point()
         yield
@@ -200,6 +211,14 @@ def read_history(directory: str) -> None:
     archive = f"{directory}/archive"
     subprocess.run([ADMIN, "history", "extract", archive, "--at", "latest", f"{directory}/extract"], check=True)
     subprocess.run([ADMIN, "history", "check", archive], check=True)
+
+
+def check_saved_quotas(directory: str) -> None:
+    """The point that read_history has extracted must have the quotas."""
+    wanted = json.loads(Path(directory, "manifest.json").read_text()).get("quotas", {})
+    settings = json.loads(Path(directory, "extract/backup.json").read_text()).get("settings", {})
+    found = {name: value for name, value in settings.items() if name.startswith("quota_")}
+    assert found == {f"quota_{database}": quota["bytes"] for database, quota in wanted.items()}, settings
 
 
 def continue_history(directory: str) -> None:
@@ -371,6 +390,7 @@ def main():
             UPGRADES[command](cluster)
     elif command == "history":
         read_history(directory)
+        check_saved_quotas(directory)
         continue_history(directory)
     elif command == "unpack":
         with (tarfile.TarFile if "TORC_TEST_LONG" in os.environ else SparseTarFile).open(archive) as tar:

@@ -198,6 +198,16 @@ static void check_config(const struct released *released)
         cluster_fail("config get:\n%s", output);
 }
 
+/* The archive's backup must be whole, and have the quota that make.py has removed from the cluster. */
+static void check_backup(const struct released *released)
+{
+    char path[SCRATCH_PATH_SIZE + 8];
+    snprintf(path, sizeof(path), "%s/backup", released->cluster.dir);
+    run(released, "restore", (const char *[]){path, "--overwrite", "--dry-run", "--json", NULL});
+    if (strstr(output, "quota set 5 7MiB") == NULL || strstr(output, "quota set 3") != NULL)
+        cluster_fail("restore --dry-run:\n%s", output);
+}
+
 /* The archive has a shrink that waits for a node. The cluster must finish it by itself. */
 static void end_order(const struct released *released)
 {
@@ -217,11 +227,16 @@ static void check_recovery(const struct released *released)
         cluster_fail("recover --report:\n%s", output);
 }
 
-/* The data of the previous release is served at its own level first. */
-static void raise_while_serving(struct released *released)
+static void serve_unraised(struct released *released)
 {
     cluster_up(&released->cluster);
     check(released);
+}
+
+/* The data of the previous release is served at its own level first. */
+static void raise_while_serving(struct released *released)
+{
+    serve_unraised(released);
     CLUSTER_CHECK(upgrade(released, NULL) == 1); /* Without --yes, the command changes nothing. */
     CLUSTER_CHECK(level_of(released) == TORC_LEVEL_SERVED);
     if (upgrade(released, "--yes") != 0)
@@ -243,7 +258,9 @@ enum { WAY_COUNT = sizeof(ways) / sizeof(ways[0]) };
 
 static void raise_level(struct released *released, uint32_t level, const char *way)
 {
-    if (level >= TORC_LEVEL_SERVED) {
+    if (level == TORC_LEVEL_MAX) {
+        serve_unraised(released);
+    } else if (level >= TORC_LEVEL_SERVED) {
         raise_while_serving(released);
     } else if (strcmp(way, "dev up") == 0) {
         raise_by_start(released);
@@ -281,7 +298,9 @@ static uint32_t open_archive(const char *script_path, const char *archive, uint3
     uint32_t first = level + WAY_COUNT >= TORC_LEVEL_SERVED ? level : WAY_COUNT - 1;
     const char *way = ways[(first + turn) % WAY_COUNT];
     printf("%s, level %u: %s\n", archive, level,
-           level < TORC_LEVEL_SERVED ? way : "upgrade while serving");
+           level < TORC_LEVEL_SERVED ? way
+           : level < TORC_LEVEL_MAX  ? "upgrade while serving"
+                                     : "no upgrade");
     raise_level(&released, level, way);
     if (level >= CLUSTER_LEVEL_HISTORY)
         script(&released, "history", released.cluster.dir);
@@ -291,6 +310,8 @@ static uint32_t open_archive(const char *script_path, const char *archive, uint3
     if (level >= CLUSTER_LEVEL_ORDERS)
         end_order(&released);
     check_map(&released, level);
+    if (level >= CLUSTER_LEVEL_SAFE)
+        check_backup(&released);
     check(&released);
     run(&released, "verify", (const char *[]){NULL});
     cluster_stop(&released.cluster);

@@ -3,11 +3,18 @@ load("@rules_cc//cc:defs.bzl", "cc_binary")
 cc_binary(
     name = "replay",
     testonly = True,
-    srcs = ["replay.c"],
+    srcs = [
+        "contents.c",
+        "contents.h",
+        "replay.c",
+    ],
     deps = [
         "//lib/access",
         "//lib/base",
+        "//lib/wire:op",
         "//ring/cluster",
+        "//shard/machine",
+        "//shard/move",
         "//shard/node",
         "//shard/placement",
         "//shard/snapshot",

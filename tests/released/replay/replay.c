@@ -1,10 +1,12 @@
 /*
- * replay NODE_DIR -- applies the log of each replica in a data directory, and prints what results. It changes the
- * directory. replay_test.py compares the lines with those of a release, and ../README.md explains them.
+ * replay NODE_DIR [--contents] -- applies the log of each replica in a data directory, and prints what results. It
+ * changes the directory. replay_test.py compares the lines with those of a release, and ../README.md explains them.
+ * --contents adds the lines of contents.h.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "lib/access/codec.h"
 #include "lib/base/assert.h"
@@ -17,6 +19,7 @@
 #include "shard/store/driver/directory.h"
 #include "shard/store/driver/rocks.h"
 #include "shard/store/log/log.h"
+#include "tests/released/replay/contents.h"
 #include "tests/sim/store/sim_kv.h"
 
 enum { BYTES_MAX = 1 << 30, BATCH_SIZE_MAX = 16 << 20 };
@@ -31,6 +34,7 @@ struct source {
 struct node {
     struct base_pool pool;
     struct source stored, empty;
+    bool prints_contents;
 };
 
 struct replay {
@@ -39,6 +43,7 @@ struct replay {
     struct shard_machine *machine;     /* and all others have these. */
     struct shard_outcomes *outcomes;
     uint64_t maps_hash;
+    bool prints_contents;
 };
 
 static void require(enum torc_status status, const char *what)
@@ -152,6 +157,8 @@ static void run_machine(struct replay *replay, struct shard_turn *turn)
         if (event == SHARD_GROUP_DECIDED) {
             shard_group_applied(replay->group, shard_machine_apply(replay->machine, &output.apply,
                                                                    output.batch, replay->outcomes));
+            if (replay->prints_contents && output.apply.effective)
+                contents_print_entry(output.apply.entry);
         } else {
             shard_machine_applied(replay->machine);
             shard_outcomes_clear(replay->outcomes);
@@ -182,6 +189,8 @@ static void apply_slot(struct replay *replay, uint64_t slot)
     require(shard_group_stall(replay->group), "write the state");
     if (replay->placement != NULL)
         hash_map(replay);
+    if (replay->placement != NULL && replay->prints_contents)
+        contents_print_map("log", shard_placement_map(replay->placement));
     shard_log_batch_free(&log, turn.allocator);
 }
 
@@ -199,8 +208,13 @@ static void replay_replica(struct node *node, const struct source *source,
     struct snapshot_start start = read_start(source->kv, replica->group);
     struct cluster_birth birth;
     require(cluster_birth_decode(replica->birth, base_allocator_system(), &birth), "read a birth");
-    struct replay replay = {.group = start_group(source->kv, replica, &birth, &start)};
+    struct replay replay = {.group = start_group(source->kv, replica, &birth, &start),
+                            .prints_contents = node->prints_contents};
     open_state(&replay, source->kv, &node->pool, &birth);
+    if (replay.prints_contents && replay.placement != NULL)
+        contents_print_map("stored", shard_placement_map(replay.placement));
+    else if (replay.prints_contents)
+        contents_print_rows(source->kv, replica->group);
     const char *verdict = "";
     const uint64_t last = last_slot(replica);
     for (uint64_t slot = start.state.slot + 1; slot <= last; slot++) {
@@ -284,11 +298,13 @@ static void replay_node(struct node *node)
 
 int main(int argc, char **argv)
 {
-    if (argc != 2)
-        require(TORC_INVALID, "usage: replay NODE_DIR");
+    const bool prints_contents = argc == 3 && strcmp(argv[2], "--contents") == 0;
+    if (argc != 2 && !prints_contents)
+        require(TORC_INVALID, "usage: replay NODE_DIR [--contents]");
     const struct base_allocator *allocator = base_allocator_system();
     const struct store_directory_expectation any = {.feature_level_max = TORC_LEVEL_MAX};
-    struct node node = {.stored.name = "stored", .empty.name = "empty"};
+    struct node node = {
+        .stored.name = "stored", .empty.name = "empty", .prints_contents = prints_contents};
     struct store_directory *directory;
     char text[STORE_DIRECTORY_TEXT_SIZE] = "";
     require(store_directory_open(argv[1], &any, allocator, &directory, text, sizeof(text)), text);

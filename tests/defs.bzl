@@ -82,7 +82,7 @@ def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data
             tags = tags + ["repetitions"] + (["long"] if label in LONG_REPETITIONS else []),
         )
 
-def torc_program_test(name, srcs = None, deps = [], size = "medium", tags = [], data = [], args = [], visibility = None):
+def torc_program_test(name, srcs = None, deps = [], size = "medium", tags = [], data = [], args = [], env = {}, visibility = None):
     """A test with a main() of its own: exit 0 passes. For threads, simulation and harnesses."""
     cc_test(
         name = name,
@@ -90,6 +90,7 @@ def torc_program_test(name, srcs = None, deps = [], size = "medium", tags = [], 
         srcs = srcs or [name + ".c"],
         args = args,
         data = data,
+        env = env,
         size = size,
         tags = tags,
         deps = deps + ["//lib/base"],

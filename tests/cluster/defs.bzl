@@ -19,6 +19,7 @@ def torc_cluster_test(name, srcs = None, deps = [], data = [], size = "medium", 
         args = args,
         visibility = visibility,
         data = CLUSTER_BINARIES + data,
+        env = {"TORC_TEST_USUAL_MEMORY": "1"} if alone else {},  # A bound on a time is meant for the defaults.
         size = size,
         tags = ["process"] + (["exclusive"] if alone else []) + tags,
         deps = deps + [

@@ -23,6 +23,7 @@ cc_library(
         ":ports",
         "//lib/base",
         "//lib/base:jansson",
+        "//tests/lib:long",
         "//tests/lib:scratch",
     ],
 )

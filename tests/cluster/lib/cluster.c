@@ -16,6 +16,7 @@
 
 #include "lib/base/assert.h"
 #include "tests/cluster/lib/ports.h"
+#include "tests/lib/long.h"
 
 enum {
     OUTPUT_SIZE = 1 << 20,
@@ -304,6 +305,16 @@ static int up_ask(const struct cluster *cluster, char *output, size_t output_siz
     return code;
 }
 
+/* With the default budget, the nodes of a short test spend much of their CPU time on clearing tables and huge pages. */
+static bool takes_small_budget(const struct cluster_options *options)
+{
+    for (size_t i = 0; i < CLUSTER_SETS_MAX && options->sets[i] != NULL; i++) {
+        if (strncmp(options->sets[i], "memory=", strlen("memory=")) == 0)
+            return false;
+    }
+    return !test_is_long() && getenv("TORC_TEST_USUAL_MEMORY") == NULL;
+}
+
 int cluster_try_up(struct cluster *cluster, char *output, size_t output_size)
 {
     char nodes[16], shards[16], port[16];
@@ -339,6 +350,10 @@ int cluster_try_up(struct cluster *cluster, char *output, size_t output_size)
         const char *size = cluster->options.segment_size;
         arguments[count++] = "--segment-size";
         arguments[count++] = size != NULL ? size : CLUSTER_SEGMENT_SIZE_SMALL;
+    }
+    if (takes_small_budget(&cluster->options)) {
+        arguments[count++] = "--set";
+        arguments[count++] = "memory=512MiB";
     }
     for (size_t i = 0; i < CLUSTER_SETS_MAX && cluster->options.sets[i] != NULL; i++) {
         CLUSTER_CHECK(count + 3 < CLUSTER_ARGUMENTS_MAX);

@@ -381,19 +381,20 @@ sh_test(
     tags = ["harness"],
 )
 
-# 200 seeds. Also fails if a path that must be taken was never taken.
-sh_test(
-    name = "smoke_test",
-    size = "medium",
-    srcs = [":sim"],
-    args = [
-        "--seeds",
-        "1..200",
-        "--jobs",
-        "2",
-    ],
-    tags = ["harness"],
-)
+# Ordinary runs. The long batch also fails if a path that must be taken was never taken.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("smoke_test", "1..30", []),
+        ("smoke_long_test", "1..200", ["long"]),
+    ]
+]
 
 # The same with Raft, and with groups of both protocols. Only a batch of 200 seeds checks that all paths were taken.
 [
@@ -496,7 +497,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, options, tags in [
-        ("rounds_test", "--seeds 1..60", ["quick"]),
+        ("rounds_test", "--seeds 1..20", ["quick"]),
         ("rounds_long_test", "--seeds 1..600", ["long"]),
         ("rounds_collections_long_test", "--collections --long --seeds 1..100", ["long"]),
         ("rounds_recover_long_test", "--recover --seeds 1..40", ["long"]),
@@ -513,7 +514,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, options, tags in [
-        ("hot_keys_test", "--seeds 1..40", ["quick"]),
+        ("hot_keys_test", "--seeds 1..15", ["quick"]),
         ("hot_keys_long_test", "--seeds 1..600", ["long"]),
         ("hot_keys_collections_long_test", "--collections --long --seeds 1..100", ["long"]),
     ]
@@ -571,16 +572,19 @@ sh_test(
 )
 
 # The routers' caches, and those of tracking clients.
-sh_test(
-    name = "caches_test",
-    size = "medium",
-    srcs = [":sim"],
-    args = ["--caches --consensus mixed --seeds 1..40"],
-    tags = [
-        "harness",
-        "quick",
-    ],
-)
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--caches --consensus mixed --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("caches_test", "1..20", ["quick"]),
+        ("caches_long_test", "1..40", ["long"]),
+    ]
+]
 
 # Publishers and subscribers.
 [
@@ -599,16 +603,19 @@ sh_test(
 ]
 
 # Large values on slow links.
-sh_test(
-    name = "bandwidth_test",
-    size = "medium",
-    srcs = [":sim"],
-    args = ["--bandwidth --consensus mixed --seeds 1..24"],
-    tags = [
-        "harness",
-        "quick",
-    ],
-)
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--bandwidth --consensus mixed --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("bandwidth_test", "1..10", ["quick"]),
+        ("bandwidth_long_test", "1..24", ["long"]),
+    ]
+]
 
 # More writes than the disks take.
 [

@@ -91,7 +91,7 @@ PROTOCOLS = [
     tags = ["harness"] + (["long"] if part == "long" else []),
     deps = [":world"],
 ) for protocol in PROTOCOLS for part, seeds in [
-    ("low", "1..400"),
+    ("low", "1..200"),
     ("long", "1..60000"),
 ]]
 

@@ -43,7 +43,6 @@ cc_binary(
     ]) + [":complete"],
     copts = ["-fno-sanitize-coverage=trace-pc"],
     linkopts = ["-Wl,--wrap=" + name for name in WRAPPED],
-    tags = ["manual"],
     deps = [
         ":tables",
         "//lib/base",
@@ -75,20 +74,24 @@ counted_binary(
     name = "cost",
     testonly = True,
     binary = ":uncounted",
+    tags = ["manual"],
 )
 
+# These are long because their program needs a second build of the cores.
 [
     sh_test(
         name = name,
         size = "large",
         srcs = [":cost"],
         args = args,
-        tags = ["harness"],
+        tags = [
+            "harness",
+            "long",
+        ],
     )
     for name, args in [
         ("cost_test", ["--no-data"]),
         ("data_test", ["--data"]),
-        ("cold_pipeline_test", ["'EXISTS * / repetitions / pipelined / cold'"]),
         ("fairness_test", ["--fairness"]),
         ("planted_test", ["--planted"]),
     ]

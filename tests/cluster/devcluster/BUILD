@@ -18,6 +18,7 @@ torc_python_test(
 torc_python_test(
     name = "largest_test",
     script = "largest.py",
+    tags = ["long"],
 )
 
 PAGES = [

@@ -199,6 +199,7 @@ cc_library(
 mutants_library(
     name = "cores",
     testonly = True,
+    tags = ["manual"],
     # Lua's archive fits into no shared object. A test that runs scripts has both in its program.
     without = ["router/script"],
     deps = [
@@ -236,6 +237,7 @@ sh_test(
     ] + ["//tests/unit/" + target for target in SCENARIOS],
     tags = [
         "harness",
+        "long",
         "timed",
     ],
 )

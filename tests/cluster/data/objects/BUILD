@@ -49,7 +49,7 @@ cc_binary(
     )
     for name, case, tags in [
         ("backups_test", "failing_server", []),
-        ("seaweed_test", "real_server", []),
+        ("seaweed_test", "real_server", ["long"]),
         ("slow_test", "slow_server", ["long"]),
     ]
 ]

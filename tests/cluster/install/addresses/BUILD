@@ -18,4 +18,5 @@ torc_python_test(
         "//admin:torc-setup",
         "//router/libtorc/examples:put_get",
     ],
+    tags = ["long"],
 )

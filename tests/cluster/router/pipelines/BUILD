@@ -11,6 +11,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "large_pipeline_test",
+    tags = ["long"],
     deps = ["//lib/base:jansson"],
 )
 

@@ -35,5 +35,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "balance_test",
+    tags = ["long"],
     deps = ["//tests/cluster/lib:workload"],
 )

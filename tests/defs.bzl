@@ -60,6 +60,11 @@ def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data
     args = ["-j1", "--short-filename"] + args
     env = {} if uses_malloc else {"ASAN_OPTIONS": "detect_leaks=0"}
     tags = ["unit"] + tags + (["slow"] if is_slow else []) + ([] if uses_malloc else ["cores"])
+
+    # Without --long, most suites get the sanitizers only after a change. The drivers in lib/ read most bytes from
+    # outside, and the suite of a host runs all drivers of its program together.
+    if not uses_malloc or (words[2] != "lib" and words[-1] != "host_test"):
+        tags.append("if_changed")
     cc_test(
         name = name,
         srcs = srcs or [name + ".c"],
@@ -137,7 +142,7 @@ def torc_planted_bugs_test(name, fuzz, core, bugs, corpus, deps):
     """The replay of X_fuzz.c (`fuzz`: a torc_fuzz_test) finds each bug that is planted in the file
     `core`. `bugs` are sed scripts by name; one that changes nothing fails the build. The changed
     file is linked before the sound one, which is in the archives of `deps`. Each bug costs a program of its own, so
-    all but the first are in a second target with the tag `long`."""
+    the test is `long`."""
     binaries = []
     for bug, edit in bugs.items():
         binary = "%s_%s" % (name, bug)
@@ -156,15 +161,12 @@ def torc_planted_bugs_test(name, fuzz, core, bugs, corpus, deps):
             deps = deps + ["//lib/base", "//tests/fuzz:replay_main"],
         )
         binaries.append(binary)
-    long_name = name[:-len("_test")] + "_long_test"
-    for test, buggy, tags in [(name, binaries[:1], []), (long_name, binaries[1:], ["long"])]:
-        if buggy:
-            native.sh_test(
-                name = test,
-                size = "small",
-                srcs = ["//tests/fuzz:canary_test.sh"],
-                args = ["'$(locations %s)'" % corpus, "$(location :%s)" % fuzz] +
-                       ["$(location :%s)" % binary for binary in buggy],
-                data = [corpus, fuzz] + buggy,
-                tags = ["fuzz_replay"] + tags,
-            )
+    native.sh_test(
+        name = name,
+        size = "small",
+        srcs = ["//tests/fuzz:canary_test.sh"],
+        args = ["'$(locations %s)'" % corpus, "$(location :%s)" % fuzz] +
+               ["$(location :%s)" % binary for binary in binaries],
+        data = [corpus, fuzz] + binaries,
+        tags = ["fuzz_replay", "long"],
+    )

@@ -30,10 +30,11 @@ fi
 # Named targets run in whichever tier they are. Only --all installs the programs of other tests, and adds the sanitizers.
 every_tier=$((all || !whole_tree))
 
-if ((all)); then
+if ((long || (all && !whole_tree))); then
     install_for_all_tests
 else
     install_for_quick_tests
+    ((all == 0)) || install_packages valgrind # The build needs its header. start_checks installs the rest.
 fi
 ((long == 0)) || install_for_long_tests
 
@@ -94,6 +95,7 @@ output_base=$(tools/bazel info output_base 2>/dev/null) || fail "bazel does not 
 lighter=-fno-sanitize=null,-fno-sanitize=alignment,-fno-sanitize=pointer-overflow,-fno-sanitize=object-size
 ((long)) || sanitizer_flags+=(
     --per_file_copt="^(admin|paxos|ring|router|shard)/@--param=asan-instrumentation-with-call-threshold=0,$lighter,-w")
+((long)) || sanitizer_flags+=(--test_env=TORC_FUZZ_MS=1000)
 # Tests with sanitizers get only idle time while this file exists. The option stays the same, so that Bazel keeps their results.
 idle_mark=$output_base-idle
 sanitizer_flags+=(--run_under="$PWD/tools/idle.sh --if $idle_mark")
@@ -129,22 +131,22 @@ tagged() { # tagged TAG -- prints a query for the tests in $all that have the ta
     echo "attr(tags, '[\\[ ]$1[,\\]]', \$all)"
 }
 
-# Prints the labels of the suites of cores whose source and whose module have not changed since the commit that
-# tools/tidy.py knows to have passed. Prints none if the clone lacks that commit.
-unchanged_cores() {
+# Prints the labels of the suites with the tag `if_changed` whose source and whose module have not changed since the
+# commit that tools/tidy.py knows to have passed. Prints none if the clone lacks that commit.
+unchanged_suites() {
     local passed_commit
     passed_commit=$(sed -n 's/^PASSED_COMMIT = "\(.*\)"$/\1/p' tools/tidy.py)
     { git diff --name-only "$passed_commit" -- && git ls-files --others --exclude-standard; } >"$work/changed" 2>/dev/null ||
         return 0
     # tests/unit/PATH/x_test.c tests PATH/x.c and PATH/x.h.
-    tests_with "let all = tests(//...) in ($(tagged cores))" | awk '
+    tests_with "let all = tests(//...) in ($(tagged if_changed))" | awk '
         FILENAME == ARGV[1] { sub(/^tests\/unit\//, ""); sub(/(_test|_int)?\.[ch]$/, ""); changed[$0]; next }
         { module = $0; sub(/:/, "/", module); sub(/^\/\/tests\/unit\//, "", module); sub(/_test$/, "", module) }
         /^\/\/tests\/unit\// && !(module in changed)' "$work/changed" -
 }
 
 # labels_of BASE TAG... -- prints the labels of tests with one of the tags. Without --all it omits repetitions.
-# Without --long it omits long tests, and with sanitizers also slow ones, repetitions and unchanged suites of cores.
+# Without --long it omits long tests, and with sanitizers also slow ones, repetitions and unchanged suites.
 # A test with the tag `quick` or `exclusive` is only in that tier.
 labels_of() {
     local base=$1 expression="" tag
@@ -159,7 +161,7 @@ labels_of() {
     [[ " $* " == *" quick "* ]] || expression+=" - $(tagged quick)"
     [[ -z $excluded_tag ]] || expression+=" - $(tagged "$excluded_tag")"
     [[ $1 == quick || $1 == exclusive ]] || expression+=" - $(tagged exclusive)"
-    { ((long || !whole_tree)) || [[ $base == plain ]] || unchanged_cores; } >"$work/omitted"
+    { ((long || !whole_tree)) || [[ $base == plain ]] || unchanged_suites; } >"$work/omitted"
     tests_with "let all = tests(${targets[*]/%/ +} set()) in $expression" | { grep -vxFf "$work/omitted" || true; }
 }
 
@@ -274,21 +276,24 @@ run_tier() {
         "$(minutes $((SECONDS - started)))" "$(minutes "$built")"
 }
 
-# Starts the checks of the house rules, and the tests of the tools. They use one
-# processor, and Bazel begins with one too, so they run beside the build. Each leaves its output in a file.
+# Installs the programs that only tests need, and then runs the checks of the house rules and the tests of the tools. Each
+# of these uses one processor, so they run beside the build. Each check leaves its output in a file.
 start_checks() {
     mkdir "$work/checks"
     {
-        tools/check.py >"$work/checks/rules" 2>&1 || true
+        ((long)) || install_for_all_tests
+        tools/check.py >"$work/checks/rules" 2>&1 &
         for script in tests/rules/tools/*_test.py; do
             "$script" >"$work/checks/${script##*/}" 2>&1 || touch "$work/checks/${script##*/}.failed"
         done
+        wait
     } </dev/null &
+    checks_pid=$!
 }
 
 count_checks() {
     local started=$SECONDS passed_before=$passed failed_before=$failed word rule script said
-    wait
+    wait "$checks_pid" || exit 1 # The installation has said why it failed.
     grep -v '^PASSED' "$work/checks/rules" || true
     while read -r word rule; do
         case $word in
@@ -312,14 +317,15 @@ count_checks() {
 
 # Builds what the tiers need without sanitizers, and reports tests that are in no tier.
 run_build() {
-    local started=$SECONDS failed_before=$failed stray
+    local started=$SECONDS failed_before=$failed stray unused=-fuzz_replay
     if ((every_tier)); then
         printf '%s\n' "${targets[@]}"
     else
         labels_of plain "${unit_tags[@]}" purity quick
     fi >"$work/labels"
     # The fuzz targets run only with sanitizers, and are compiled then.
-    if ! tools/bazel build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info --build_tag_filters=-fuzz_replay \
+    ((long)) || unused+=,-long
+    if ! tools/bazel build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info --build_tag_filters="$unused" \
         --target_pattern_file="$work/labels"; then
         fail_one build "${targets[*]}"
     fi
@@ -417,9 +423,9 @@ if ((all && whole_tree)); then
     start_tidy
     start_asan_build
 fi
-# Many unit tests wait for a mock or a clock, so run more of them at once than there are processors.
+# Many tests wait for a mock, a clock or a cluster, so run more of them at once than there are processors.
 run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
-run_tier quick plain "$both" quick
+run_tier quick plain $((2 * both)) quick
 if ((every_tier)); then
     # Tests that run alone leave the processors nearly idle. They come first, so that the build with sanitizers gets
     # that time, and does not slow down the later tiers.

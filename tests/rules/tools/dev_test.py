@@ -205,6 +205,13 @@ class DevTest(unittest.TestCase):
         for words in ("installing chromium clang-tidy-22 git", "unpacking prometheus", "valkey-server", "seaweedfs"):
             self.assertIn(words, everything)
 
+    def test_no_tier_runs_if_the_installation_beside_the_build_fails(self):
+        scenario = {"tests": {"//a:x": {"tags": ["purity"]}}}
+        done = self.run_in(["dev", "test", "--all"], scenario, FAKE_MISSING="chromium", FAKE_APT_STATUS="100")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("apt-get failed", done.stderr)
+        self.assertNotIn("passed", done.stdout)
+
     def test_tests_find_the_users_compiler_and_node_but_not_their_python(self):
         for program in "node/node", "python/python3":
             self.script(program, "#!/bin/bash\n")
@@ -218,13 +225,13 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.last_line(tests, 0), "3 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "6 passed, 0 failed")
 
-    def test_a_suite_of_a_core_gets_sanitizers_if_it_or_its_module_has_changed(self):
+    def test_a_suite_gets_sanitizers_if_it_or_its_module_has_changed(self):
         def git(*words):
             command = ["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *words]
             subprocess.run(command, cwd=self.folder, capture_output=True, check=True)
 
         counts = {"same": 1000, "module": 100, "suite": 10}
-        tests = {f"//tests/unit/a:b/{name}_test": {"tags": ["unit", "cores"], "log": synthesis(count, count)}
+        tests = {f"//tests/unit/a:b/{name}_test": {"tags": ["unit", "if_changed"], "log": synthesis(count, count)}
                  for name, count in counts.items()}
         self.script("tools/tidy.py", '#!/bin/bash\n: \'\nPASSED_COMMIT = "passed"\n\'\n')
         self.assertEqual(self.last_line(tests, 0, ("--all",)), "2224 passed, 0 failed")

@@ -45,9 +45,14 @@ def causes(cluster):
     cluster.env["TORC_TEST_DIR"] = str(cluster.dir / "disks")
     cluster.create()
     client = cluster.client()
-    provoke(cluster, lambda: client.eval("for i = 1, 3e6 do end", 0), "EVAL", "router_loop", 5000)
-    assert not [causes for name, _, _, causes in entries(cluster)
-                if name == "EVAL" and causes.get("router_queue", 0) > causes["router_loop"] / 4]
+
+    def script_has_not_queued():
+        """A busy machine may delay one run in the router's queue, but not each run."""
+        provoke(cluster, lambda: client.eval("for i = 1, 3e6 do end", 0), "EVAL", "router_loop", 5000)
+        return all(causes.get("router_queue", 0) <= causes["router_loop"] / 4
+                   for name, _, _, causes in entries(cluster) if name == "EVAL")
+
+    wait_until(script_has_not_queued, "a script's own time does not count as router_queue")
 
     (cluster.dir / "disks.slow").touch()
     shard, node = provoke(cluster, lambda: client.set("key0", "x"), "SET", "sync", SYNC_US * 0.8)

@@ -246,25 +246,10 @@ cc_library(
     ],
 )
 
-# Writes sorted rows into files that RocksDB ingests.
-cc_library(
-    name = "loader",
-    srcs = ["loader.c"],
-    hdrs = ["loader.h"],
-    deps = [
-        ":pthread",
-        ":rocksdb_version",
-        "//lib/base",
-        "//lib/base:rocksdb",
-        "//lib/base:thread",
-        "//shard/store/state:kv",
-    ],
-)
-
-# The store_kv of a node, on RocksDB.
+# The store_kv of a node, on RocksDB. The loader writes sorted rows into files that RocksDB ingests.
 cc_library(
     name = "rocks",
-    srcs = glob(["rocks*.c"]) + ["rocks_int.h"],
+    srcs = glob(["rocks*.c"]) + glob(["loader.*"]) + ["rocks_int.h"],
     hdrs = ["rocks.h"],
     visibility = [":users"],
     deps = [
@@ -272,7 +257,7 @@ cc_library(
         ":background",
         ":compactor",
         ":full_disk",
-        ":loader",
+        ":pthread",
         ":read_options",
         ":readers",
         ":rocksdb_version",
@@ -281,6 +266,7 @@ cc_library(
         "//lib/base",
         "//lib/base:log",
         "//lib/base:rocksdb",
+        "//lib/base:thread",
         "//shard/store/state:intake",
         "//shard/store/state:kv",
         "//shard/store/state:kv_int",

@@ -10,6 +10,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/thread.h"
+#include "shard/store/driver/rocks_int.h"
 #include "shard/store/driver/rocksdb_version.h"
 #include "shard/store/state/kv.h"
 
@@ -98,7 +99,7 @@ static char *ingest_file(struct store_loader *loader)
             rocksdb_ingest_external_file(loader->config.db, &path, 1, options, &error);
         pthread_mutex_unlock(&loader->ingest_lock);
         pthread_mutex_unlock(loader->config.write_lock);
-        if (error == NULL || strstr(error, "External file requires flush") == NULL)
+        if (!rocks_error_is(error, ROCKS_NEEDS_FLUSH))
             break;
         rocksdb_free(error);
         error = NULL;

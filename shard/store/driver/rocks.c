@@ -29,11 +29,6 @@ enum {
     ROOMY_GIB = 8, /* With this much free space, every compaction fits. */
 };
 
-static bool is_lack_of_space(const char *error)
-{
-    return error != NULL && strstr(error, "No space left on device") != NULL;
-}
-
 /* ---- Snapshots ---- */
 
 static struct store_snapshot *rocks_snapshot(struct store_kv *store)
@@ -77,7 +72,7 @@ static uint64_t free_size(const char *path)
  * the disk has space. Takes ownership of `error` if the result is true. */
 static bool waits_for_space(char *error)
 {
-    if (!is_lack_of_space(error))
+    if (!rocks_error_is(error, ROCKS_NO_SPACE))
         return false;
     rocksdb_free(error);
     return true;
@@ -318,7 +313,7 @@ struct store_scrub_progress store_rocks_check(struct store_kv *store)
         rocksdb_writebatch_clear(kv->batch);
         rocksdb_write(kv->db, kv->write, kv->batch, &error);
         pthread_mutex_unlock(&kv->write_lock);
-        if (error != NULL && rocks_is_damage(error))
+        if (rocks_error_is(error, ROCKS_DAMAGE))
             rocks_die_on_error(kv, "compaction", error);
         rocksdb_free(error);
     }
@@ -400,7 +395,7 @@ static enum torc_status write_fence(struct rocks_load *load, struct base_bytes r
 static enum torc_status check_loader(struct rocks_load *load)
 {
     const char *error = store_loader_error(load->loader);
-    if (is_lack_of_space(error))
+    if (rocks_error_is(error, ROCKS_NO_SPACE))
         return TORC_IO;
     rocks_die_on_error(load->kv, "load", error);
     flush_if_wanted(load->kv);
@@ -514,47 +509,23 @@ struct store_rocks_config store_rocks_config_default(const char *path)
                                        .name_key = 'f'};
 }
 
-/* RocksDB reports the reason only as text. */
-static enum torc_status open_status_of(const char *error)
-{
-    static const struct {
-        const char *words;
-        enum torc_status status;
-    } meanings[] = {
-        {"does not exist (create_if_missing is false)", TORC_NOT_FOUND},
-        {"exists (error_if_exists is true)", TORC_EXISTS},
-        {"While lock file", TORC_LOCKED},
-        {"lock hold by current process", TORC_LOCKED},
-        {"unsupported format_version", TORC_NEWER},
-        /* A file that RocksDB's list of files mentions is missing. */
-        {"No such file or directory", TORC_DAMAGED},
-        {"IO error", TORC_IO},
-    };
-    for (size_t i = 0; i < sizeof(meanings) / sizeof(meanings[0]); i++) {
-        if (strstr(error, meanings[i].words) != NULL)
-            return meanings[i].status;
-    }
-    return TORC_DAMAGED;
-}
-
-static const char *open_advice(enum torc_status status)
-{
-    switch (status) {
-    case TORC_NOT_FOUND:
-        return "there is no state here: a data directory is made by formatting it, never by a "
-               "start";
-    case TORC_EXISTS:
-        return "there is a state here already: format only an empty directory";
-    case TORC_LOCKED:
-        return "another process has it open: stop that one first";
-    case TORC_NEWER:
-        return "it was written by a newer version: start that version";
-    case TORC_IO:
-        return "the disk or the directory's permissions are at fault";
-    default:
-        return "the state is damaged, and `torc-admin replace` rebuilds it on a new node";
-    }
-}
+#define DAMAGE_ADVICE "the state is damaged, and `torc-admin replace` rebuilds it on a new node"
+/* The first row that fits an error counts, or else the last row. */
+static const struct open_failure {
+    enum rocks_error kind;
+    enum torc_status status;
+    const char *advice;
+} open_failures[] = {
+    {ROCKS_NO_STORE, TORC_NOT_FOUND,
+     "there is no state here: a data directory is made by formatting it, never by a start"},
+    {ROCKS_STORE_EXISTS, TORC_EXISTS,
+     "there is a state here already: format only an empty directory"},
+    {ROCKS_LOCKED, TORC_LOCKED, "another process has it open: stop that one first"},
+    {ROCKS_NEWER, TORC_NEWER, "it was written by a newer version: start that version"},
+    {ROCKS_FILE_MISSING, TORC_DAMAGED, DAMAGE_ADVICE},
+    {ROCKS_IO, TORC_IO, "the disk or the directory's permissions are at fault"},
+    {ROCKS_DAMAGE, TORC_DAMAGED, DAMAGE_ADVICE},
+};
 
 /* If there is no space for the small files that RocksDB writes when it opens a store, the process
  * exits. This check gives the better message. */
@@ -586,8 +557,8 @@ static bool has_whole_footers(const char *directory, char *error, size_t error_s
     if (list != NULL)
         closedir(list);
     if (!whole)
-        snprintf(error, error_size, "%s: %s (%s has a damaged footer)", directory,
-                 open_advice(TORC_DAMAGED), path);
+        snprintf(error, error_size, "%s: %s (%s has a damaged footer)", directory, DAMAGE_ADVICE,
+                 path);
     return whole;
 }
 
@@ -610,10 +581,12 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     if (failure != NULL) {
         rocksdb_options_destroy(options);
         rocksdb_cache_destroy(block_cache);
-        enum torc_status status = open_status_of(failure);
-        snprintf(error, error_size, "%s: %s (%s)", config->path, open_advice(status), failure);
+        const struct open_failure *row = open_failures;
+        while (row->kind != ROCKS_DAMAGE && !rocks_error_is(failure, row->kind))
+            row++;
+        snprintf(error, error_size, "%s: %s (%s)", config->path, row->advice, failure);
         rocksdb_free(failure);
-        return status;
+        return row->status;
     }
     struct rocks_kv *kv = assert_allocated(calloc(1, sizeof(*kv)));
     kv->kv.table = &rocks_table;

@@ -1,7 +1,6 @@
 /* Reads single rows from RocksDB: in the loop, or in a reader thread. */
 #include <stddef.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "shard/store/driver/rocks_int.h"
 
@@ -54,14 +53,6 @@ enum torc_status rocks_get_flushed(struct store_kv *store, struct base_bytes key
     return value_of(kv, get_with(kv, kv->read_flushed, key), ret_value);
 }
 
-/* Whether a get has failed only because a block of rows, or of an index, is not cached. */
-static bool is_miss(const char *error)
-{
-    static const char rows[] = "Result incomplete", index[] = "Operation timed out";
-    return error != NULL && (strncmp(error, rows, sizeof(rows) - 1) == 0 ||
-                             strncmp(error, index, sizeof(index) - 1) == 0);
-}
-
 /*
  * If a table file is not open, RocksDB reports success and an empty value, whether the key has a row or
  * not. So an empty value counts as missing too. A row that really is empty is then fetched in vain, and
@@ -75,7 +66,7 @@ enum torc_status rocks_get_cached(struct store_kv *store, struct base_bytes key,
         return TORC_NOT_FOUND;
     kv->get_count++;
     struct got got = get_with(kv, kv->read_cached, key);
-    if (is_miss(got.error)) {
+    if (rocks_error_is(got.error, ROCKS_NOT_CACHED)) {
         rocksdb_free(got.error);
         return TORC_IO;
     }

@@ -78,9 +78,20 @@ static inline void *assert_allocated(void *memory)
     return memory;
 }
 
-/* True if the error means that a file is damaged, unreadable or missing. RocksDB reports this only
- * as text. */
-bool rocks_is_damage(const char *error);
+enum rocks_error {
+    ROCKS_NOT_CACHED, /* A get has failed only because a block of rows, or of an index, is not cached. */
+    ROCKS_NEEDS_FLUSH,
+    ROCKS_NO_SPACE,
+    ROCKS_DAMAGE,       /* A file is damaged, unreadable or missing. */
+    ROCKS_FILE_MISSING, /* RocksDB's list of files mentions it. */
+    ROCKS_IO,
+    ROCKS_NO_STORE,
+    ROCKS_STORE_EXISTS,
+    ROCKS_LOCKED,
+    ROCKS_NEWER,
+};
+/* Whether the error, which may be NULL, is of this kind. It may be of several. */
+bool rocks_error_is(const char *error, enum rocks_error kind);
 /* Ends the process after an error, since the state of the store is unknown. NULL is a no-op. */
 void rocks_die_on_error(const struct rocks_kv *kv, const char *operation, const char *error);
 

@@ -201,7 +201,7 @@ static enum torc_status iterator_end(const struct rocks_iterator *iterator)
     if (error == NULL)
         return TORC_NOT_FOUND;
     const struct rocks_kv *kv = iterator->kv;
-    if (kv->damaged != NULL && rocks_is_damage(error))
+    if (kv->damaged != NULL && rocks_error_is(error, ROCKS_DAMAGE))
         kv->damaged(kv->damaged_context, error);
     char text[1024];
     base_log(BASE_LOG_ERROR, "state_iteration_damaged", "error=%s",

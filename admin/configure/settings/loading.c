@@ -1,12 +1,9 @@
 /* The loading mark, and the command `loading end`. */
-#include <string.h>
-
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/mark.h"
 #include "admin/configure/settings/commands.h"
-#include "lib/wire/superseded.h"
 #include "ring/cluster/settings.h"
 
 int admin_loading_set(struct admin_view *view, const char *source, bool begins)
@@ -18,21 +15,21 @@ int admin_loading_set(struct admin_view *view, const char *source, bool begins)
 
 int admin_loading_refuse(const char *source, const char *undone)
 {
-    if (strcmp(source, WIRE_SUPERSEDED_SOURCE) == 0)
+    const struct admin_mark mark = admin_mark_decode(source);
+    if (mark.kind == ADMIN_MARK_SUPERSEDED)
         return admin_fail(WIRE_SUPERSEDED_TEXT ", so nothing was %s. %s says what to do", undone,
                           ADMIN_COMMAND("status"));
-    if (strcmp(source, CLUSTER_STANDBY_SOURCE) == 0)
+    if (mark.kind == ADMIN_MARK_STANDBY)
         return admin_fail("the cluster is a standby, so nothing was %s. Give the profile of the "
                           "site that takes writes: the standby then gets the change too",
                           undone);
-    if (admin_mark_is_of_follower(source))
+    if (mark.kind == ADMIN_MARK_FOLLOWER)
         return admin_fail(
             "the cluster follows %s, so nothing was %s. End that with %s, or give it up with %s",
             source, undone, ADMIN_COMMAND("import --finish"), ADMIN_COMMAND("loading end"));
-    const struct admin_mark_words words = admin_mark_words(source);
     return admin_fail("the %s of %s has not ended, so nothing was %s. Finish it with the same %s, "
                       "or give it up with %s",
-                      words.command, source, undone, words.input, ADMIN_COMMAND("loading end"));
+                      mark.command, source, undone, mark.input, ADMIN_COMMAND("loading end"));
 }
 
 static int end(struct admin_view *view)
@@ -42,7 +39,7 @@ static int end(struct admin_view *view)
     if (cluster_map_is_standby(&view->map))
         return admin_loading_refuse(view->map.settings.loading, "changed");
     if (was_loading) {
-        const char *command = admin_mark_words(view->map.settings.loading).command;
+        const char *command = admin_mark_decode(view->map.settings.loading).command;
         admin_harm(ADMIN_ENDS_PROTECTION,
                    "The %s of %s has not ended, so keys may be missing. "
                    "If the %s still runs, it will fail.",

@@ -1,8 +1,6 @@
 /*
  * The command `restore`. It writes the keys of a backup as a client does, so the cluster may have any shape.
  */
-#include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "admin/data/backup/commands.h"
@@ -17,15 +15,12 @@
 #include "admin/cli/frame.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
+#include "admin/client/mark.h"
 #include "admin/client/view.h"
 #include "admin/configure/settings/commands.h"
 #include "lib/base/key.h"
 #include "lib/base/minmax.h"
-#include "lib/base/slice.h"
 #include "lib/collection/head.h"
-
-#define MARK_BACKUP "backup "
-#define MARK_POINT  ", point "
 
 struct restore {
     const char *dir;
@@ -283,23 +278,13 @@ static int fill(struct restore *restore)
 /* The mark names a point by its cut, since the checksum of its backup is not known before the copy is made. */
 static void name_source(struct restore *restore)
 {
-    struct admin_text point = {""};
-    bool is_point = restore->point.number != 0;
-    if (is_point)
-        point = admin_text(MARK_POINT "%" PRIu64, restore->point.number);
-    ADMIN_STORE(restore->source, MARK_BACKUP "%016" PRIx64 " of cluster %.32s (taken %.24s%.24s)",
-                is_point ? restore->point.cut : restore->manifest.checksum,
-                restore->manifest.cluster, restore->manifest.taken, point.text);
+    const uint64_t point = restore->point.number;
+    const uint64_t checksum = point != 0 ? restore->point.cut : restore->manifest.checksum;
+    const struct admin_mark named = {ADMIN_MARK_BACKUP, .point = point, .checksum = checksum,
+                                     .name = restore->manifest.cluster,
+                                     .taken = restore->manifest.taken};
+    admin_mark_encode(named, restore->source);
     restore->resumes = strcmp(restore->view.map.settings.loading, restore->source) == 0;
-}
-
-static struct admin_point_id point_in_mark(const char *source)
-{
-    const char *point = strstr(source, MARK_POINT);
-    if (point == NULL || !base_starts_with(source, MARK_BACKUP))
-        return (struct admin_point_id){.number = 0};
-    return (struct admin_point_id){.number = strtoull(point + strlen(MARK_POINT), NULL, 10),
-                                   .cut = strtoull(source + strlen(MARK_BACKUP), NULL, 16)};
 }
 
 static int restore_all(struct restore *restore)
@@ -388,8 +373,9 @@ static int check_early(struct restore *restore)
 /* Makes the backup for --at. */
 static int copy_point(struct restore *restore, const struct admin_point_source *points)
 {
-    int code = points->choose(point_in_mark(restore->view.map.settings.loading), &restore->point,
-                              &restore->manifest);
+    const struct admin_mark left = admin_mark_decode(restore->view.map.settings.loading);
+    const struct admin_point_id unfinished = {.number = left.point, .cut = left.checksum};
+    int code = points->choose(unfinished, &restore->point, &restore->manifest);
     if (code == 0)
         code = check_early(restore);
     if (code != 0)

@@ -1,6 +1,5 @@
 #include "admin/data/redis/import.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "admin/cli/json.h"
@@ -132,8 +131,9 @@ static void source_name(struct import *import)
         exclusions->size == 0 ? 0 : base_hash(base_bytes_of(exclusions->rules, exclusions->size));
     for (size_t i = 0; i < import->wish->file_count; i++)
         sum += import->wish->files[i].facts.checksum;
-    ADMIN_STORE(import->source, ADMIN_MARK_OF_IMPORT "%016" PRIx64 " (%zu file%s)", sum,
-                import->wish->file_count, import->wish->file_count == 1 ? "" : "s");
+    const struct admin_mark mark = {ADMIN_MARK_FILES, .checksum = sum,
+                                    .file_count = import->wish->file_count};
+    admin_mark_encode(mark, import->source);
 }
 
 static int survey(struct import *import)
@@ -247,11 +247,17 @@ static bool keys_write(struct import *import)
 
 /* ---- The cluster ---- */
 
+static bool is_snapshot(const char *source)
+{
+    return admin_mark_decode(source).kind == ADMIN_MARK_SNAPSHOT;
+}
+
 /* Makes the checks that need no file, so that the operator does not wait for them. */
 static int target_check(struct import *import, uint64_t *ret_count)
 {
     const struct cluster_map *map = &import->wish->view->map;
-    if (cluster_map_is_loading(map) && !admin_mark_is_of_import(map->settings.loading))
+    const enum admin_mark_kind kind = admin_mark_decode(map->settings.loading).kind;
+    if (cluster_map_is_loading(map) && kind != ADMIN_MARK_FILES && kind != ADMIN_MARK_SNAPSHOT)
         return admin_loading_refuse(map->settings.loading, "imported");
     import->writer = admin_writer_new(import->wish->view);
     if (import->writer == NULL || !admin_writer_count(import->writer, ret_count))
@@ -272,8 +278,7 @@ static int clients_exclude(struct import *import, bool resumes)
     if (admin_loading_set(import->wish->view, import->source, true /* begins */) != 0 ||
         !admin_writer_count(import->writer, &count))
         return 1;
-    if (count > 0 && !resumes &&
-        (!import->wish->overwrite || admin_mark_is_of_snapshot(import->source)))
+    if (count > 0 && !resumes && (!import->wish->overwrite || is_snapshot(import->source)))
         code = admin_fail("clients have written keys meanwhile, so nothing was imported. Import "
                           "into an empty cluster, or run it again with --overwrite");
     else if (limits->key_size_max != import->holdings.key_size_max ||
@@ -316,7 +321,7 @@ static int server_check(const struct import *import, enum admin_import_stage sta
     }
     return admin_fail(
         "%s. %s run this command again, or add --trial to accept a copy that lacks writes", doubt,
-        admin_mark_is_of_snapshot(mark) ? "The cluster stays closed. Stop the writers and"
+        is_snapshot(mark) ? "The cluster stays closed. Stop the writers and"
         : mark[0] == '\0'
             ? "Nothing was imported. Stop the writers and"
             : admin_text("The cluster stays closed. Stop the writers, open it with %s, and",
@@ -329,10 +334,11 @@ static int agree(struct import *import, uint64_t count)
 {
     const struct cluster_map *map = &import->wish->view->map;
     const bool resumes = cluster_map_is_loading(map);
-    if (admin_mark_is_of_snapshot(map->settings.loading))
+    if (is_snapshot(map->settings.loading))
         memcpy(import->source, map->settings.loading, sizeof(import->source));
     else if (import->server != NULL && count == 0 && !resumes)
-        ADMIN_STORE(import->source, ADMIN_MARK_OF_SNAPSHOT "%.100s", import->server->name);
+        admin_mark_encode((struct admin_mark){ADMIN_MARK_SNAPSHOT, .name = import->server->name},
+                          import->source);
     if (resumes && strcmp(map->settings.loading, import->source) != 0)
         return admin_loading_refuse(map->settings.loading, "imported");
     fprintf(admin_out(), "%s keys go into cluster %s, which has %s%s.\n",
@@ -340,7 +346,7 @@ static int agree(struct import *import, uint64_t count)
             admin_id_text(map->cluster.bytes, WIRE_ID_SIZE).text,
             count == 0 ? "none" : admin_count(count).text,
             resumes ? " after an interrupted import" : "");
-    if (count > 0 && admin_mark_is_of_snapshot(import->source))
+    if (count > 0 && is_snapshot(import->source))
         admin_harm(ADMIN_DELETES_DATA, "The keys that the cluster has so far are deleted.");
     if (count > 0 && !resumes)
         admin_harm(ADMIN_DELETES_DATA, "Keys that the files have too lose their present values.");
@@ -364,7 +370,7 @@ static int fill(struct import *import, uint64_t *count)
         clients_exclude(import, resumes) != 0 ||
         (!serves && server_check(import, ADMIN_IMPORT_BEFORE_KEYS) != 0))
         return 1;
-    if ((resumes && admin_mark_is_of_snapshot(import->source) && !keys_delete(import)) ||
+    if ((resumes && is_snapshot(import->source) && !keys_delete(import)) ||
         !libraries_write(import) || !keys_write(import) ||
         !admin_writer_count(import->writer, count))
         return admin_fail("the import is not complete; run it again");

@@ -672,10 +672,10 @@ static bool is_closed(const struct cluster_map *map)
 static struct admin_problem loading_problem(const struct cluster_map *map)
 {
     const char *source = map->settings.loading;
-    const struct admin_mark_words words = admin_mark_words(source);
-    return admin_map_follows_redis(map) ? ADMIN_PROBLEM(FOLLOWS_REDIS, source)
-                                        : ADMIN_PROBLEM(RESTORE_UNFINISHED, words.command, source,
-                                                        words.command, words.input);
+    const struct admin_mark mark = admin_mark_decode(source);
+    return admin_map_follows_redis(map)
+               ? ADMIN_PROBLEM(FOLLOWS_REDIS, source)
+               : ADMIN_PROBLEM(RESTORE_UNFINISHED, mark.command, source, mark.command, mark.input);
 }
 
 struct admin_text admin_loading_text(const struct cluster_map *map)

@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
+#include "admin/client/mark.h"
 #include "admin/configure/trust/trust.h"
 #include "admin/data/points/state.h"
 #include "admin/inspect/status/advice.h"
 #include "lib/base/minmax.h"
 #include "lib/wire/op.h"
-#include "lib/wire/superseded.h"
 #include "ring/cluster/settings.h"
 
 /* The times and the percentage are in problems.def too. */
@@ -67,7 +67,8 @@ bool admin_map_follows_redis(const struct cluster_map *map)
 
 static bool is_superseded(const struct cluster_map *map)
 {
-    return admin_map_is_standby(map) && strcmp(map->settings.loading, WIRE_SUPERSEDED_SOURCE) == 0;
+    return admin_map_is_standby(map) &&
+           admin_mark_decode(map->settings.loading).kind == ADMIN_MARK_SUPERSEDED;
 }
 
 static bool is_paused(const struct cluster_map *map)

@@ -55,6 +55,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "mark_test",
+    deps = ["//admin/client"],
+)
+
+torc_unit_test(
     name = "lag_test",
     deps = ["//admin/client"],
 )

@@ -1,5 +1,6 @@
 #include "admin/cli/text.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <time.h>
 
@@ -108,12 +109,25 @@ struct admin_text admin_date(uint64_t unix_ms, const char *unknown)
     return date;
 }
 
+char *admin_make_printable(char *text, size_t size)
+{
+    for (size_t i = 0; i < size; i++)
+        text[i] = (char)(text[i] >= ' ' && text[i] <= '~' ? text[i] : '?');
+    return text;
+}
+
 struct admin_text admin_printable(struct base_bytes bytes)
 {
     struct admin_text shown = {""};
-    for (size_t i = 0; i < bytes.size && i + 1 < sizeof(shown.text); i++)
-        shown.text[i] = (char)(bytes.data[i] >= ' ' && bytes.data[i] <= '~' ? bytes.data[i] : '?');
+    const size_t size = bytes.size < ADMIN_TEXT_SIZE ? bytes.size : ADMIN_TEXT_SIZE - 1;
+    if (size > 0)
+        admin_make_printable(memcpy(shown.text, bytes.data, size), size);
     return shown;
+}
+
+struct admin_text admin_capitalised(const char *text)
+{
+    return admin_text("%c%s", toupper((unsigned char)text[0]), text + (text[0] != '\0'));
 }
 
 const char *admin_list_gap(size_t index, size_t count)

@@ -44,6 +44,8 @@ extern thread_local char admin_why[ADMIN_TEXT_SIZE];
 /* Returns the bytes with '?' for all but printable ASCII. Those of another program are fit for neither a terminal nor JSON. */
 struct admin_text admin_printable(struct base_bytes bytes);
 #define ADMIN_PRINTABLE(string) admin_printable(base_bytes_text(string)).text
+/* The same in place. Returns `text`, which may be a constant if the size is 0. */
+char *admin_make_printable(char *text, size_t size);
 
 /* In a function whose last parameters are `format, ...`: writes these into a buffer. The second form takes an array. */
 #define ADMIN_FORMAT_SIZED(buffer, size, format)                                                   \
@@ -75,6 +77,8 @@ struct admin_text admin_duration_word(uint64_t ms);
 struct admin_text admin_count(uint64_t count);
 /* Returns "1 key", or "1,234 keys" for the `noun` "key". */
 struct admin_text admin_counted(uint64_t count, const char *noun);
+/* Returns the text with a capital first letter, for the beginning of a sentence. */
+struct admin_text admin_capitalised(const char *text);
 /* Returns the text before an item of a list such as "nodes 1, 2 and 3". */
 const char *admin_list_gap(size_t index, size_t count);
 /* Returns 1572864 as "1.5 MiB". */

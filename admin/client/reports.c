@@ -142,15 +142,7 @@ static struct admin_replica_report replica_read(struct admin_report_memory *memo
     return replica;
 }
 
-/* Empty texts of a message are constants, and this writes to none of them. */
-static const char *printable(char *text)
-{
-    for (char *at = text; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~')
-            *at = '?';
-    }
-    return text;
-}
+#define PRINTABLE(text) admin_make_printable(text, strlen(text))
 
 static const struct admin_config_report *config_read(struct admin_report_memory *memory,
                                                      ProtobufCBinaryData packed)
@@ -160,12 +152,12 @@ static const struct admin_config_report *config_read(struct admin_report_memory 
     if (from == NULL || packed.len == 0)
         return NULL;
     struct admin_config_report *config =
-        KEEP(admin_config_report, SAME(version), .http = printable(from->http),
+        KEEP(admin_config_report, SAME(version), .http = PRINTABLE(from->http),
              .setting_count = from->n_settings);
     LIST(config->settings, settings,
-         ((struct admin_setting_report){printable(each->name), printable(each->value),
-                                        printable(each->source), printable(each->pending),
-                                        printable(each->refusal), each->is_local}));
+         ((struct admin_setting_report){PRINTABLE(each->name), PRINTABLE(each->value),
+                                        PRINTABLE(each->source), PRINTABLE(each->pending),
+                                        PRINTABLE(each->refusal), each->is_local}));
     return config;
 }
 

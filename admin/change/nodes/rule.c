@@ -24,23 +24,18 @@ static void copy_without_zones(const struct cluster_map *map, struct cluster_map
         ret_copy->nodes[at].zone[0] = '\0';
 }
 
-static void spread_harm(const char *text)
-{
-    admin_harm(ADMIN_ENDS_PROTECTION, "%s.", text);
-}
-
 /* The guard names one risk, and that of zones first. An operator who may accept the risks must learn of hosts too. */
 void admin_rule_warn(const struct cluster_map *map, const struct cluster_map *later)
 {
-    char first[ORDER_TEXT_SIZE], of_hosts[ORDER_TEXT_SIZE];
+    struct admin_text first;
     struct cluster_map before, after;
-    if (order_guard_spread(map, later, first))
+    if (order_guard_spread(map, later, first.text))
         return;
-    spread_harm(first);
+    admin_harm(ADMIN_ENDS_PROTECTION, "%s.", first.text);
     copy_without_zones(map, &before);
     copy_without_zones(later, &after);
-    if (!order_guard_spread(&before, &after, of_hosts) && strcmp(first, of_hosts) != 0)
-        spread_harm(of_hosts);
+    if (!order_guard_spread(&before, &after, admin_why) && strcmp(first.text, admin_why) != 0)
+        admin_harm(ADMIN_ENDS_PROTECTION, "%s.", admin_why);
     cluster_map_fini(&before);
     cluster_map_fini(&after);
 }

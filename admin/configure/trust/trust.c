@@ -1,6 +1,5 @@
 #include "admin/configure/trust/trust.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -179,6 +178,6 @@ void admin_trust_warn(const struct admin_trust_pair *pair)
 {
     char *flaw = admin_trust_flaw(pair);
     if (flaw != NULL)
-        admin_harm(ADMIN_INTERRUPTS_CLIENTS, "%c%s.", toupper((unsigned char)flaw[0]), flaw + 1);
+        admin_harm(ADMIN_INTERRUPTS_CLIENTS, "%s.", admin_capitalised(flaw).text);
     free(flaw);
 }

@@ -1,6 +1,5 @@
 #include "admin/inspect/status/causes.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "admin/cli/json.h"
@@ -104,7 +103,7 @@ static struct admin_cause cause_of(const struct admin_causes *causes, enum admin
         admin_text_add(&cause.title, ", so ");
         sentence_add(causes, outage, &cause);
     }
-    cause.title.text[0] = (char)toupper((unsigned char)cause.title.text[0]);
+    cause.title = admin_capitalised(cause.title.text);
     return cause;
 }
 

@@ -296,9 +296,8 @@ static struct admin_stop_verdict judge_group(struct group *group,
         return (struct admin_stop_verdict){
             ADMIN_STOP_NEVER, "too_few_replicas",
             .why = admin_text(
-                "shard %u would lose %u of its %u replica%s, and with that its majority. %s",
-                group->id, at_best.voters - at_best.left, at_best.voters,
-                at_best.voters == 1 ? "" : "s",
+                "shard %u would lose %u of its %s, and with that its majority. %s", group->id,
+                at_best.voters - at_best.left, admin_counted(at_best.voters, "replica").text,
                 at_best.voters >= 3 ? "Stop fewer nodes at a time"
                                     : "To stop without an outage, a shard needs three replicas on "
                                       "different machines")};

@@ -50,13 +50,12 @@ void admin_review_lockouts(const struct tls_context *old, const struct tls_conte
                            struct admin_review_hosts hosts, bool is_ca_agreed,
                            struct admin_text *harm)
 {
-    char before[TLS_TEXT_SIZE], after[TLS_TEXT_SIZE];
-    struct admin_text lost;
+    struct admin_text before, after, lost;
     if (!is_ca_agreed && !tls_inspect_same_issuer(old, fresh))
         admin_text_add(harm,
                        "The new certificate is from another CA (%s). Clients that trust only the "
                        "former CA (%s) will be unable to connect.\n",
-                       tls_inspect_issuer(fresh, after), tls_inspect_issuer(old, before));
+                       tls_inspect_issuer(fresh, after.text), tls_inspect_issuer(old, before.text));
     if (admin_review_lacking(fresh, old, hosts, &lost) > 0)
         admin_text_add(harm,
                        "The new certificate lacks names of the former one. Clients that dial %s "

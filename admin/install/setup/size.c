@@ -27,20 +27,15 @@ static bool is_first_setup(const struct admin_setup_machine *machine)
 
 /* ---- Words ---- */
 
-static const char *plural(uint64_t count)
-{
-    return count == 1 ? "" : "s";
-}
-
 static struct admin_text counts_text(struct admin_setup_counts counts)
 {
-    return admin_text("%" PRIu64 " node%s and %" PRIu64 " router%s", counts.nodes,
-                      plural(counts.nodes), counts.routers, plural(counts.routers));
+    return admin_text("%s and %s", admin_counted(counts.nodes, "node").text,
+                      admin_counted(counts.routers, "router").text);
 }
 
 static struct admin_text ports_text(uint64_t first, uint64_t count)
 {
-    struct admin_text text = admin_text("port%s %" PRIu64, plural(count), first);
+    struct admin_text text = admin_text("port%s %" PRIu64, count == 1 ? "" : "s", first);
     if (count > 1)
         admin_text_add(&text, "-%" PRIu64, first + count - 1);
     return text;
@@ -223,9 +218,9 @@ static bool offer(const struct admin_setup_writer *writer, const struct admin_in
 static void adopt(const struct admin_setup_resources *resources, struct admin_setup_counts counts,
                   struct admin_setup_wishes *wishes)
 {
-    printf("sizing for %" PRIu64 " CPU%s, %s of memory for torc, and %zu disk%s\n", resources->cpus,
-           plural(resources->cpus), admin_bytes(resources->memory).text, resources->disk_count,
-           plural(resources->disk_count));
+    printf("sizing for %s, %s of memory for torc, and %s\n",
+           admin_counted(resources->cpus, "CPU").text, admin_bytes(resources->memory).text,
+           admin_counted(resources->disk_count, "disk").text);
     if (counts.reason != NULL)
         printf("note: the plan has no more processes, because %s; --nodes and --routers set other "
                "numbers\n",

@@ -1,6 +1,5 @@
 #include "admin/services/console/timeline.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "admin/cli/json.h"
@@ -78,8 +77,7 @@ static void draft_finish(json_t *event)
         admin_text_add(&text, "; likewise ");
         shards_name(shards, 1, &text);
     }
-    text.text[0] = (char)toupper((unsigned char)text.text[0]);
-    ADMIN_JSON_SET(event, "text", text.text);
+    ADMIN_JSON_SET(event, "text", admin_capitalised(text.text).text);
     json_object_del(event, "shards");
 }
 
@@ -543,13 +541,12 @@ static void moves_compare(struct step *step)
     uint64_t left = (uint64_t)admin_json_get_number(ring, "left"), all = left + timeline->moved;
     if (all > 0 && timeline->moving_ms == 0) {
         timeline->moving_ms = step->at_ms;
-        tell(step, move_change, NULL, "a rebalance %s: %s vnode%s to move",
-             was == NULL ? "is under way" : "has begun", admin_count(all).text,
-             all == 1 ? "" : "s");
+        tell(step, move_change, NULL, "a rebalance %s: %s to move",
+             was == NULL ? "is under way" : "has begun", admin_counted(all, "vnode").text);
     }
     if (left == 0 && timeline->moving_ms != 0) {
-        tell(step, move_change, NULL, "the rebalance has ended after %s, with %s vnode%s moved",
-             duration(step, timeline->moving_ms).text, admin_count(all).text, all == 1 ? "" : "s");
+        tell(step, move_change, NULL, "the rebalance has ended after %s, with %s moved",
+             duration(step, timeline->moving_ms).text, admin_counted(all, "vnode").text);
         timeline->moving_ms = 0;
         timeline->moved = 0;
     }

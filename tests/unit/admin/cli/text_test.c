@@ -27,3 +27,18 @@ Test(text, a_noun_agrees_with_its_count)
     cr_assert_str_eq(admin_counted(1, "key").text, "1 key");
     cr_assert_str_eq(admin_counted(1234, "key").text, "1,234 keys");
 }
+
+Test(text, only_a_first_letter_becomes_a_capital)
+{
+    cr_assert_str_eq(admin_capitalised("node a").text, "Node a");
+    cr_assert_str_eq(admin_capitalised("`init`").text, "`init`");
+    cr_assert_str_empty(admin_capitalised("").text);
+}
+
+Test(text, foreign_bytes_become_printable)
+{
+    char text[] = "a\n\xff";
+    cr_assert_str_eq(admin_make_printable(text, strlen(text)), "a??");
+    cr_assert_str_eq(admin_printable(base_bytes_of("a\0b", 3)).text, "a?b");
+    cr_assert_str_empty(admin_printable(base_bytes_of(NULL, 0)).text);
+}

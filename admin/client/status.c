@@ -136,9 +136,8 @@ static bool is_of(const struct admin_status_node *node, const struct admin_birth
     return (node->report != NULL || node->younger) && node->birth.hash == birth->hash;
 }
 
-/* Returns "made ..., birth ... (node 1, node 2)", with the nodes of that cluster. */
-static struct admin_text cluster_text(const struct admin_status *status,
-                                      const struct admin_birth *birth)
+struct admin_text admin_births_text(const struct admin_status *status,
+                                    const struct admin_birth *birth)
 {
     struct admin_text text = admin_text("%s (", admin_birth_text(birth->made_ms, birth->hash).text);
     const char *before = "node ";
@@ -150,21 +149,6 @@ static struct admin_text cluster_text(const struct admin_status *status,
     }
     admin_text_add(&text, ")");
     return text;
-}
-
-struct admin_text admin_births_text(const struct admin_status *status)
-{
-    size_t at = 0;
-    while (at < status->count && !status->nodes[at].younger)
-        at++;
-    if (at == status->count)
-        return admin_text("");
-    struct admin_text older = cluster_text(status, &status->birth);
-    return admin_text(
-        "two clusters have the same id: the one shown here, %s, and a younger one, %s. Clients "
-        "may have written to the younger one: copy what is needed from it, then stop its "
-        "nodes for good, and start routers again that refuse to serve. " ADMIN_BIRTH_HELP,
-        older.text, cluster_text(status, &status->nodes[at].birth).text);
 }
 
 /* ---- The nodes of the map ---- */

@@ -54,9 +54,9 @@ void admin_status_free(struct admin_status *status);
  */
 bool admin_births_part(struct admin_status *status);
 
-/* Describes the two clusters with this id: when each was made, its nodes, and what the operator can
- * do. Empty: there is only one. */
-struct admin_text admin_births_text(const struct admin_status *status);
+/* Describes one of the clusters with this id: "made ..., birth ... (node 1, node 2)". */
+struct admin_text admin_births_text(const struct admin_status *status,
+                                    const struct admin_birth *birth);
 
 /*
  * Visits the nodes that have answered, or all replicas that these report:

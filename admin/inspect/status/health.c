@@ -452,13 +452,7 @@ static void slowness_judge(const struct cluster_map *map, const struct admin_nod
 {
     static const struct {
         const char *name, *work, *part;
-    } causes[] = {
-        {"sync", "a sync", "the disk of its log"},
-        {"read", "a read", "the disk of its state"},
-        {"apply", "a write to RocksDB", "the disk of its state"},
-        {"link", "a message to its peers", "its link for loss, saturation or a wrong MTU"},
-        {"cpu", "a wait for the CPU", "its CPU quota, swapping, and pauses of its machine"},
-    };
+    } causes[] = {SAY_SLOW_CAUSES};
     const uint32_t id = report->node;
     for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
         if (strcmp(report->slow_cause, causes[i].name) != 0)
@@ -617,9 +611,14 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
 
 static void births_judge(const struct admin_status *status, struct admin_health *health)
 {
-    const struct admin_text text = admin_births_text(status);
-    if (text.text[0] != '\0')
-        ADMIN_HEALTH_ADD(health, admin_about_cluster(), CLUSTER_ID_SHARED, text.text);
+    for (size_t i = 0; i < status->count; i++) {
+        if (!status->nodes[i].younger)
+            continue;
+        ADMIN_HEALTH_ADD(health, admin_about_cluster(), CLUSTER_ID_SHARED,
+                         admin_births_text(status, &status->birth).text,
+                         admin_births_text(status, &status->nodes[i].birth).text);
+        return;
+    }
 }
 
 static void groups_judge(const struct admin_status *status, struct admin_health *health)
@@ -683,9 +682,7 @@ struct admin_text admin_loading_text(const struct cluster_map *map)
     if (!is_closed(map))
         return admin_text("");
     if (admin_map_is_standby(map))
-        return admin_text("the cluster is a standby, which may be between two points, and clients "
-                          "get LOADING. %s lets them read",
-                          ADMIN_COMMAND("standby pause"));
+        return ADMIN_ROW_TEXT(STANDBY_CLOSED);
     return admin_text("%s", loading_problem(map).text);
 }
 

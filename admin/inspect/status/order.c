@@ -42,20 +42,15 @@ static void set_texts(struct admin_order_progress *progress, const char *step, c
 }
 
 /* The leader's text calls the node dead, also if it has only just joined, and names no machine. */
-static void advise_on_node(const struct admin_status *status, struct admin_order_progress *progress)
+static struct admin_text node_wait_text(const struct admin_status *status,
+                                        const struct admin_order_progress *progress)
 {
-    char *text = progress->text;
     const struct admin_dead_name dead = admin_names_dead(status, progress->subject);
-    admin_store(text, ADMIN_TEXT_SIZE, "waiting for node %u", progress->subject);
-    if (progress->is_blocked && admin_status_report(status, progress->subject) != NULL)
-        admin_append(text, ADMIN_TEXT_SIZE,
-                     ", which runs, but does not report to the leader of shard 0. Check its log, "
-                     "and that the other nodes reach its address");
-    else if (progress->is_blocked)
-        admin_append(text, ADMIN_TEXT_SIZE,
-                     ", which does not answer. Start it; if it is gone for good, run %s or %s",
-                     ADMIN_COMMAND("replace %s --with MACHINE", dead.text),
-                     ADMIN_COMMAND("shrink %s --dead", dead.text));
+    if (!progress->is_blocked)
+        return ADMIN_ROW_TEXT(AWAITS_NODE, progress->subject);
+    if (admin_status_report(status, progress->subject) != NULL)
+        return ADMIN_ROW_TEXT(AWAITS_UNHEARD_NODE, progress->subject);
+    return ADMIN_ROW_TEXT(AWAITS_DEAD_NODE, progress->subject, dead.text, dead.text);
 }
 
 static bool is_copying(const struct admin_order_progress *progress)
@@ -85,7 +80,7 @@ static void add_own_findings(const struct admin_status *status,
                              struct admin_order_progress *progress)
 {
     if (progress->wait == ORDER_WAIT_NODE)
-        advise_on_node(status, progress);
+        ADMIN_STORE(progress->text, "%s", node_wait_text(status, progress).text);
     if (is_copying(progress))
         note_missing_room(status, progress);
 }
@@ -235,11 +230,10 @@ struct admin_text admin_status_order_hint(const struct cluster_order *order)
 {
     const char *command = cluster_order_name(order);
     if (order->kind == CLUSTER_ORDER_REMOVE_SHARD && order->has_changed_map)
-        return admin_text("%s follows the order", ADMIN_COMMAND("%s --watch", command));
-    const bool forces = order->state == CLUSTER_ORDER_CANCELLING;
-    return admin_text("%s follows the order, and %s %s", ADMIN_COMMAND("%s --watch", command),
-                      ADMIN_COMMAND("%s --cancel%s", command, forces ? " --force" : ""),
-                      forces ? "ends it as it stands" : "takes it back");
+        return ADMIN_ROW_TEXT(ORDER_FINAL, command);
+    if (order->state == CLUSTER_ORDER_CANCELLING)
+        return ADMIN_ROW_TEXT(ORDER_CANCELLED, command, command);
+    return ADMIN_ROW_TEXT(ORDER_RUNS, command, command);
 }
 
 void admin_status_order_show(const struct admin_status *status, struct admin_screen *screen)

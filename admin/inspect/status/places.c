@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "admin/cli/command.h"
 #include "admin/cli/json.h"
 #include "admin/client/map.h"
+#include "admin/inspect/status/problems.h"
 #include "ring/cluster/spread.h"
 #include "lib/net/address.h"
 
@@ -97,10 +97,7 @@ static void warn_of_losses(const json_t *places, const struct kind *kind, json_t
     if (count > PLACES_SHOWN_MAX)
         admin_text_add(&text, ", or of any of %zu more", count - PLACES_SHOWN_MAX);
     if (count > 0)
-        json_array_append_new(
-            warnings,
-            json_sprintf("the cluster would not survive the loss of%s; see docs/run/sizing.md",
-                         text.text));
+        ADMIN_WARN(warnings, LOSS_STOPS, text.text);
 }
 
 /* Returns the groups that break the rule. */
@@ -115,12 +112,8 @@ static json_t *judge_crowds(const struct cluster_spread *spread, json_t *warning
     }
     if (json_array_size(groups) == 0)
         return groups;
-    json_array_append_new(
-        warnings,
-        json_sprintf("%s %s more replicas on one host or in one zone than necessary; %s fixes that",
-                     numbers_text("shard", groups, NUMBERS_SHOWN_MAX).text,
-                     json_array_size(groups) == 1 ? "has" : "have",
-                     ADMIN_COMMAND("replica balance")));
+    ADMIN_WARN(warnings, SHARDS_CROWDED, numbers_text("shard", groups, NUMBERS_SHOWN_MAX).text,
+               json_array_size(groups) == 1 ? "has" : "have");
     return groups;
 }
 
@@ -143,11 +136,7 @@ static void warn_of_unused_zones(const struct cluster_spread *spread, json_t *wa
                        cluster_map_find_node(map, spread->zone_spoiler)->host);
     }
     json_decref(bare);
-    json_array_append_new(
-        warnings,
-        json_sprintf(
-            "replicas are placed without regard to zones, because %s; %s sets a node's zone",
-            text.text, ADMIN_COMMAND("node zone NODE ZONE")));
+    ADMIN_WARN(warnings, ZONES_UNUSED, text.text);
 }
 
 json_t *admin_places_judge(const struct cluster_map *map, json_t *warnings)

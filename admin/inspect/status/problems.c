@@ -81,6 +81,15 @@ struct admin_text admin_code_advice(enum admin_code code)
     return text;
 }
 
+struct admin_text admin_row_text(enum admin_note row, const char *, ...)
+{
+    va_list arguments;
+    va_start(arguments);
+    const struct admin_text text = worded(notes[row], arguments);
+    va_end(arguments);
+    return text;
+}
+
 struct admin_problem admin_problem_of(enum admin_case variant, const char *, ...)
 {
     TORC_ASSERT(variant < ADMIN_CASE_QUOTED);
@@ -234,14 +243,10 @@ void admin_health_add(struct admin_health *health, struct admin_about about,
         add_distinct(kind->groups, &kind->group_count, ADMIN_KIND_GROUPS_MAX, about.group);
 }
 
-void admin_health_note(struct admin_health *health, unsigned code, const char *, ...)
+void admin_health_note(struct admin_health *health, unsigned code, const char *text)
 {
     if (health->note_count == ADMIN_NOTES_MAX)
         return;
-    va_list arguments;
-    va_start(arguments);
-    health->notes[health->note_count] =
-        worded(notes[code < ADMIN_NOTE_PACING ? code : ADMIN_NOTE_PACING], arguments);
-    va_end(arguments);
+    health->notes[health->note_count] = admin_text("%s", text);
     health->note_codes[health->note_count++] = code;
 }

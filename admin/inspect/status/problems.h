@@ -7,7 +7,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "admin/cli/protocols.h"
 #include "admin/cli/text.h"
+#include "admin/client/births.h"
 #include "admin/client/call.h"
 #include "admin/client/level.h"
 #include "admin/client/target.h"
@@ -28,6 +30,7 @@ enum admin_case {
 enum admin_note {
 #define NOTE(name, ...) ADMIN_NOTE_##name,
 #include "admin/inspect/status/notes.def"
+    ADMIN_NOTE_PACING /* Plus an enum monitor_limit, which has the row of such a note. */
 };
 
 /* The texts of cases and notes as arrays. Functions take them only so that the compiler checks the arguments. */
@@ -114,6 +117,15 @@ struct admin_problem admin_problem_of(enum admin_case variant, const char *forma
 /* Returns the problem of a trouble that a node has worded. `has_advice`: these words include what to do. */
 struct admin_problem admin_problem_quoted(enum admin_code code, bool has_advice, const char *text);
 
+/* Returns the text of a row of notes.def, with the arguments of its format. */
+#define ADMIN_ROW_TEXT(name, ...)                                                                  \
+    admin_row_text(ADMIN_NOTE_##name, admin_note_##name __VA_OPT__(, ) __VA_ARGS__)
+struct admin_text admin_row_text(enum admin_note row, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Appends that text to a JSON array. */
+#define ADMIN_WARN(warnings, ...)                                                                  \
+    json_array_append_new(warnings, json_string(ADMIN_ROW_TEXT(__VA_ARGS__).text))
+
 /* Appends the problem to the `*count` problems in `list`. If the list is full, the code with the most problems
  * loses its last one, and *left_out rises. So a thousand groups without a leader do not hide the two unreachable nodes
  * that are the cause. */
@@ -180,8 +192,7 @@ void admin_health_add(struct admin_health *health, struct admin_about about,
     admin_health_add(health, about, ADMIN_PROBLEM(__VA_ARGS__))
 /* Adds the note of a row, with the arguments of its format. A note for which there is no room is dropped. */
 #define ADMIN_HEALTH_NOTE(health, name, ...)                                                       \
-    admin_health_note(health, ADMIN_NOTE_##name, admin_note_##name __VA_OPT__(, ) __VA_ARGS__)
-void admin_health_note(struct admin_health *health, unsigned code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+    admin_health_note(health, ADMIN_NOTE_##name, ADMIN_ROW_TEXT(name, __VA_ARGS__).text)
+void admin_health_note(struct admin_health *health, unsigned code, const char *text);
 
 #endif /* TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H */

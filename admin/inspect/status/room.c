@@ -1,6 +1,5 @@
 #include "admin/inspect/status/room.h"
 
-#include "admin/cli/command.h"
 #include "admin/client/facts.h"
 #include "admin/inspect/status/blocked.h"
 
@@ -146,10 +145,7 @@ static void loss_warn(const struct survey *survey, json_t *warnings)
         name = admin_text("host:%s", node->host);
     else
         name = admin_text("node:%u", node->id);
-    json_array_append_new(warnings,
-                          json_sprintf("the cluster could not absorb the loss of a machine: to "
-                                       "rebuild its replicas, %s; %s shows the disks",
-                                       text.text, ADMIN_COMMAND("rehearse --lose %s", name.text)));
+    ADMIN_WARN(warnings, LOSS_LACKS_ROOM, text.text, name.text);
 }
 
 /* ---- The survey ---- */

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
 #include "admin/inspect/status/logins.h"
 #include "admin/inspect/status/places.h"
@@ -36,14 +35,11 @@ void admin_verdict_init(struct admin_verdict *verdict, const struct admin_status
     for (struct admin_visit at = {0}; admin_status_visit_node(status, &at);)
         has_unguarded_users |= at.report->has_unguarded_users && !at.report->refuses_users;
     if (admin_logins_are_locked(status))
-        json_array_append_new(verdict->warnings, json_string(ADMIN_LOCKOUT_WARNING));
+        ADMIN_WARN(verdict->warnings, LOCKED_OUT);
     if (status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE)
-        json_array_append_new(verdict->warnings, json_string(ADMIN_THREE_PHASE_WARNING));
+        ADMIN_WARN(verdict->warnings, THREE_PHASE);
     if (has_unguarded_users)
-        json_array_append_new(
-            verdict->warnings,
-            json_string("users are stored, but nodes listen without keys: whoever reaches a "
-                        "node's port needs no password (docs/run/keys.md)"));
+        ADMIN_WARN(verdict->warnings, USERS_UNGUARDED);
     verdict->places = admin_places_judge(status->map, verdict->warnings);
     admin_room_warn(status, verdict->warnings);
 }

@@ -62,7 +62,7 @@ static int migration_refuse(struct follower *follower, struct admin_error *error
 {
     ADMIN_APPEND(error->text, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
-                                             .phase = "stopped",
+                                             .phase = WIRE_PHASE_STOPPED,
                                              .trouble = error->text,
                                              .point_ms = follower->site.position.unix_ms};
     if (!admin_is_dry_run)

@@ -40,7 +40,10 @@ Test(births, one_cluster_stays_whole, .fini = tear_down)
     cr_assert_not(admin_births_part(&status));
     for (size_t i = 0; i < NODES; i++)
         cr_assert_not_null(status.nodes[i].report);
-    cr_assert(admin_births_text(&status).text[0] == '\0');
+    static struct admin_health health;
+    admin_health_judge(&status, &health);
+    for (size_t i = 0; i < health.count; i++)
+        cr_assert_neq(health.problems[i].code, ADMIN_CLUSTER_ID_SHARED);
 }
 
 /* Node 3 belongs to a younger cluster. Its leaders do not count, and the text names both clusters

@@ -44,28 +44,30 @@ void shard_roll_call_take(struct shard_sequencer *sequencer, struct shard_sessio
             cluster_map_find_group(map, base_get_le32(attendances.data + at));
         for (size_t k = 0; group != NULL && k < group->replica_count; k++) {
             if (group->replicas[k].node == session->state.node)
-                sequencer->call.answers[group - map->groups][k] =
-                    base_get_le32(attendances.data + at + 4);
+                sequencer->call.answers[group - map->groups][k] = (struct shard_attendance){
+                    (uint32_t)group->replicas[k].id, base_get_le32(attendances.data + at + 4)};
         }
     }
 }
 
-/* The answers lie at the places of the replicas, which another map may change. The nodes will answer again. */
-static void answers_drop(struct shard_sequencer *sequencer)
+/* A change of the map may have given the place to another replica. Its node will answer again. */
+static uint32_t attendance_of(const struct cluster_map_group *group,
+                              const struct shard_attendance *answers, size_t k)
 {
-    struct shard_roll_call *call = &sequencer->call;
-    call->map_version = sequencer->map->version;
-    memset(call->answers, 0, sequencer->map->group_count * sizeof(call->answers[0]));
+    return answers[k].replica == (uint32_t)group->replicas[k].id ? answers[k].attendance : 0;
 }
 
 /* A leader may not know that it is deposed. But while a majority of the voters is bound to it, there is no later one. */
-static bool has_leader_answered(const struct cluster_map_group *group, const uint32_t *answers)
+static bool has_leader_answered(const struct cluster_map_group *group,
+                                const struct shard_attendance *answers)
 {
     for (size_t i = 0; i < group->replica_count; i++) {
+        const uint32_t leads = attendance_of(group, answers, i);
         int balance = 0;
         for (size_t k = 0; k < group->replica_count; k++) {
             if (group->replicas[k].voter)
-                balance += (answers[k] | WIRE_ATTENDS_AS_LEADER) == answers[i] ? 1 : -1;
+                balance +=
+                    (attendance_of(group, answers, k) | WIRE_ATTENDS_AS_LEADER) == leads ? 1 : -1;
         }
         if (balance > 0)
             return true;
@@ -88,8 +90,17 @@ static bool is_accounted_for(struct shard_sequencer *sequencer,
     return may_sign_off && absence != NULL && absence->excused_incarnation != 0;
 }
 
+static bool may_have_keys(const struct cluster_map *map, uint32_t group)
+{
+    for (size_t i = 0; i < (size_t)1 << map->vnode_bits; i++) {
+        if (map->owners[i] == group || map->targets[i] == group)
+            return true;
+    }
+    return false;
+}
+
 /* A node that does not answer may be dead or cut off. That matters only if it may lead a shard. In doubt, only the leader's
- * answer will do, since nobody else reports late commits. */
+ * answer will do, since nobody else reports late commits. A new shard has none, and its first election may take seconds. */
 static bool is_complete(struct shard_sequencer *sequencer)
 {
     if (!is_needed(sequencer) || TORC_MUTANT(ROLL_CALL_SKIPPED))
@@ -105,9 +116,10 @@ static bool is_complete(struct shard_sequencer *sequencer)
         if (group->id == CLUSTER_PLACEMENT_GROUP ||
             has_leader_answered(group, sequencer->call.answers[i]))
             continue;
+        if (sequencer->doubt_until_ms != 0 && may_have_keys(sequencer->map, group->id))
+            return false;
         for (size_t k = 0; k < group->replica_count; k++) {
-            if (sequencer->doubt_until_ms != 0 ||
-                !is_accounted_for(sequencer, group, group->replicas[k].node))
+            if (!is_accounted_for(sequencer, group, group->replicas[k].node))
                 return false;
         }
     }
@@ -130,7 +142,7 @@ static void call_begin(struct shard_sequencer *sequencer, uint64_t now_ms)
     call->id = base_prng_next(&sequencer->prng) | 1;
     call->began_ms = call->repeat_at_ms = now_ms;
     call->may_end_doubt = sequencer->doubt_until_ms != 0 && now_ms >= sequencer->doubt_until_ms;
-    answers_drop(sequencer);
+    memset(call->answers, 0, sequencer->map->group_count * sizeof(call->answers[0]));
     for (size_t i = 0; i < sequencer->count; i++)
         sequencer->sessions[i].roll_call.begun_us = wanted_us(sequencer, &sequencer->sessions[i]);
 }
@@ -166,8 +178,6 @@ static void call_send(struct shard_sequencer *sequencer, uint64_t now_ms)
 uint64_t shard_roll_call_turn(struct shard_sequencer *sequencer, uint64_t now_ms)
 {
     struct shard_roll_call *call = &sequencer->call;
-    if (call->id != 0 && call->map_version != sequencer->map->version)
-        answers_drop(sequencer);
     call_end_if_complete(sequencer);
     bool is_due = is_needed(sequencer) && now_ms >= call->began_ms + INTERVAL_MS;
     for (size_t i = 0; i < sequencer->count; i++)

@@ -52,13 +52,17 @@ struct shard_session {
     uint64_t grant_count; /* That of the tickets, when the wait for them began. */
 };
 
+struct shard_attendance {
+    uint32_t replica;    /* The low half of its id. */
+    uint32_t attendance; /* enum wire_attendance. 0: it has not answered. */
+};
+
 struct shard_roll_call {
     uint64_t id; /* 0: none is under way. */
     uint64_t began_ms, repeat_at_ms;
     bool may_end_doubt;
-    uint64_t map_version;
-    /* The answers (enum wire_attendance), at the places of the replicas in that map. 0: there is none. */
-    uint32_t answers[CLUSTER_GROUPS_MAX][CLUSTER_REPLICAS_MAX];
+    /* At the places that the replicas had in the map when they answered. */
+    struct shard_attendance answers[CLUSTER_GROUPS_MAX][CLUSTER_REPLICAS_MAX];
 };
 
 /* A node that is cut off goes on serving, and may die with the knowledge of what it has lost. So the sequencer reports a

@@ -103,16 +103,19 @@ static bool completes_call(uint32_t first, uint32_t second, uint32_t third, uint
     shard_sequencer_follow_map(&sequencer, 0 /* events */, now_ms);
     map.groups[1].replica_count = 4;
     shard_sequencer_doubt(&sequencer, now_ms);
+    for (uint32_t k = 0; k < 4; k++)
+        map.groups[1].replicas[k] =
+            (struct cluster_map_replica){.id = k + 1, .node = k + 1, .voter = k < 3};
     (void)reports_after(1000);
     for (uint32_t k = 0; k < 4; k++) {
         uint8_t text[WIRE_ATTENDANCE_SIZE];
-        map.groups[1].replicas[k] = (struct cluster_map_replica){.node = k + 1, .voter = k < 3};
         base_put_le32(text, map.groups[1].id);
         base_put_le32(text + 4, answers[k]);
         shard_roll_call_take(&sequencer, &(struct shard_session){.state.node = k + 1},
                              sequencer.call.id, base_bytes_of(text, sizeof(text)));
+        map.version++; /* During a rebalance, answers and new maps take turns. */
+        (void)has_reported();
     }
-    (void)has_reported();
     return sequencer.call.id == 0;
 }
 
@@ -128,6 +131,19 @@ Test(absences, in_doubt_a_leader_and_a_majority_of_voters_must_answer)
     cr_assert_not(completes_call(LEADS, 0, 0, FOLLOWS));
     cr_assert_not(completes_call(LEADS, LATER, LATER, FOLLOWS));
     cr_assert_not(completes_call(FOLLOWS, FOLLOWS, FOLLOWS, FOLLOWS));
+}
+
+Test(absences, in_doubt_a_shard_without_vnodes_needs_no_leader)
+{
+    times_roll_calls = true;
+    cr_assert_not(reports_for_submit(1, EVENTS, false));
+    shard_sequencer_doubt(&sequencer, now_ms);
+    cr_assert_not(reports_after(1000));
+    cr_assert_neq(sequencer.call.id, 0);
+    for (size_t i = 0; i < (size_t)1 << map.vnode_bits; i++)
+        map.owners[i] = map.targets[i] = 7;
+    cr_assert_not(has_reported());
+    cr_assert_eq(sequencer.call.id, 0);
 }
 
 Test(absences, a_planned_stop_of_the_only_replica_is_not_reported)

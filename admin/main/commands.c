@@ -173,7 +173,7 @@ const struct admin_main_command admin_main_commands[] = {
     {&settings, "limits", "show or change the largest key, value and request", admin_limits_main,
      true, INTERRUPTS},
     {&settings, "quota set", "DATABASE SIZE: limit the bytes of a database", admin_quota_set_main,
-     true, INTERRUPTS},
+     true, INTERRUPTS | ONLY_TEXT},
     {&settings, "index add", "PREFIX: let SCAN and KEYS find its keys at any size",
      admin_index_add_main, true, DOUBTFUL},
     {&settings, "index list", "the indexes of names, and how far each is filled",

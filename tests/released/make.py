@@ -42,7 +42,7 @@ ROUTER_PAUSE_S = 1.2  # Shards ask about a round after half a second.
 QUOTAS = {"3": {"bytes": 1 << 30, "full": False}, "9": {"bytes": 4, "full": True}}
 TENANTS = {"cy": {"password": "third password",
                   "rules": ["db=0,3", "connections=50", "commands/s=5000", "bytes/s=20000000"]}}
-# What the replay of the archive must meet, in the words of replay/contents.c. Timing decides about some of them.
+# The replay of the archive must meet these things, which replay/contents.c names. Timing decides about some of them.
 CONTENTS = {
     "log": ["ROUND_PREPARE", "ROUND_DECIDE", "ROUND_COMMIT", "TXN_RUN_LISTED", "TXN_DENY_PLACE", "LOCK_PATTERN",
             "REPORTED", "request that owes messages", "move with expired records",

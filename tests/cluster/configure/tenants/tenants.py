@@ -47,6 +47,7 @@ assert "This is a sample" in admin("largest", "--time", "1ms").stdout
 # ---- A quota
 assert "cannot SELECT database 16" in admin("quota", "set", "16", "1GiB").stderr
 assert "Database 4 has no keys" in admin("quota", "set", "4", "1GiB").stderr
+assert admin_json("quota", "set", "4", "1GiB")["done"]
 admin("backup", f"{DIR}/backup")
 shop.set("cart:1", "oops")
 shop.delete("cart:2")

@@ -4,22 +4,6 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 # Each format version has one archive.
 ARCHIVES = glob(["*.tar.xz"])
 
-# An archive has most kinds of data that the ones before it have. So only every fourth of the older formats runs without --long.
-LONG_ARCHIVES = [
-    "8134d34.tar.xz",  # 2
-    "c16b9f9.tar.xz",  # 3
-    "6d3fbb0.tar.xz",  # 4
-    "5e8edb1.tar.xz",  # 6
-    "3047073.tar.xz",  # 7
-    "81d0bf0.tar.xz",  # 8
-    "18fc752.tar.xz",  # 10
-    "072e593.tar.xz",  # 11
-    "13f2f9d.tar.xz",  # 12
-    "0564c74.tar.xz",  # 14
-    "644ba8c.tar.xz",  # 15
-    "905448d.tar.xz",  # 16
-]
-
 cc_binary(
     name = "released",
     testonly = True,
@@ -49,7 +33,7 @@ cc_binary(
             ":backups",
             "//tests/released/replay:files",
         ],
-        tags = ["process"] + (["long"] if archive in LONG_ARCHIVES else []),
+        tags = ["process"],
     )
     for archive in ARCHIVES
 ]

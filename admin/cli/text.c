@@ -109,13 +109,6 @@ struct admin_text admin_date(uint64_t unix_ms, const char *unknown)
     return date;
 }
 
-char *admin_make_printable(char *text, size_t size)
-{
-    for (size_t i = 0; i < size; i++)
-        text[i] = (char)(text[i] >= ' ' && text[i] <= '~' ? text[i] : '?');
-    return text;
-}
-
 struct admin_text admin_printable(struct base_bytes bytes)
 {
     struct admin_text shown = {""};

@@ -45,7 +45,13 @@ extern thread_local char admin_why[ADMIN_TEXT_SIZE];
 struct admin_text admin_printable(struct base_bytes bytes);
 #define ADMIN_PRINTABLE(string) admin_printable(base_bytes_text(string)).text
 /* The same in place. Returns `text`, which may be a constant if the size is 0. */
-char *admin_make_printable(char *text, size_t size);
+static inline char *admin_make_printable(char *text, size_t size)
+{
+    for (size_t i = 0; i < size; i++)
+        text[i] = (char)(text[i] >= ' ' && text[i] <= '~' ? text[i] : '?');
+    return text;
+}
+
 
 /* In a function whose last parameters are `format, ...`: writes these into a buffer. The second form takes an array. */
 #define ADMIN_FORMAT_SIZED(buffer, size, format)                                                   \

@@ -82,8 +82,8 @@ struct shard_sequencer {
                  struct base_bytes payload); /* It must copy the payload. */
     void *context;
     struct base_prng prng;
-    uint64_t
-        late_ms; /* So long after a ticket's end, a leader that answers a roll call has applied its commit, or never will. */
+    /* So long after a ticket's end, a leader that answers a roll call has applied its commit, or never will. */
+    uint64_t late_ms;
 
     struct shard_session *sessions;
     size_t count, capacity;

@@ -167,7 +167,8 @@ Test(order_runner, leaders_are_planned_again_only_from_reports_after_the_hand_ov
     cr_assert_eq(order_runner_progress(runner, &rig.map.order)->verdict.wait, ORDER_WAIT_LEADERS);
     report_leaders(after, 2);
     report_leaders(before, 1); /* The old leader has not noticed its successor yet. */
-    cr_assert(hand_over() == 0 && hand_over() == -1);
+    cr_assert_eq(hand_over(), 0);
+    cr_assert_eq(hand_over(), -1);
     cr_assert_eq(rig.map.order.state, CLUSTER_ORDER_DONE);
     order_runner_free(runner);
     rig_fini();

@@ -240,9 +240,19 @@ void shard_expiries_release(struct shard_expiries *expiries,
         base_builder_consume(&expiries->held, at);
 }
 
+/* The leader of a removed shard may have an entry under way when its node drops it. But that shard has no keys. */
+static bool may_lose_events(const struct shard_expiries *expiries)
+{
+    struct shard_machine_info info;
+    if (expiries->last_slot == 0 || !is_on(expiries))
+        return false;
+    shard_machine_info(expiries->machine, &info);
+    return !info.closed;
+}
+
 void shard_expiries_end(struct shard_expiries *expiries)
 {
-    if (expiries->last_slot != 0 && is_on(expiries))
+    if (may_lose_events(expiries))
         wire_publisher_lose_events(expiries->publisher);
     ticket_give_back(expiries);
     shard_ticket_give_back(expiries);

@@ -13,6 +13,7 @@
  */
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
+#include "lib/base/minmax.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
@@ -67,8 +68,9 @@ void check_expiry_lead(struct sim *sim, uint32_t group, uint64_t lead_ms)
  * leader adds that of the commit. So by the group's clock the key ends earlier by what the lead has lost in between. */
 static uint64_t end_min_ms_of(const struct sim_put *put)
 {
-    return put->end_min_ms -
-           (put->lead_lost_ms == NULL ? 0 : *put->lead_lost_ms - put->lead_lost_before_ms);
+    return base_excess(put->end_min_ms, put->lead_lost_ms == NULL
+                                            ? 0
+                                            : *put->lead_lost_ms - put->lead_lost_before_ms);
 }
 
 static void end_min_set(struct sim_put *put, uint64_t end_ms)

@@ -52,7 +52,6 @@ static inline char *admin_make_printable(char *text, size_t size)
     return text;
 }
 
-
 /* In a function whose last parameters are `format, ...`: writes these into a buffer. The second form takes an array. */
 #define ADMIN_FORMAT_SIZED(buffer, size, format)                                                   \
     do {                                                                                           \

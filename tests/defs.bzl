@@ -40,7 +40,7 @@ SLOW = [
     "tests/unit/shard/values:values_test",
 ]
 
-# The tests of tools get that tag too. Their readers of files have fuzz targets, which always run with the sanitizers.
+# The tests of tools get that tag too. Their readers of files have fuzz targets, which run with the sanitizers.
 TOOLS = ["admin", "benchmarks"]
 
 # The sanitizer's search for leaks takes longer than most tests. The cores take all memory from an allocator, and that

@@ -131,10 +131,10 @@ tagged() { # tagged TAG -- prints a query for the tests in $all that have the ta
     echo "attr(tags, '[\\[ ]$1[,\\]]', \$all)"
 }
 
-# Prints the labels of the suites with the tag `if_changed` whose source and whose module have not changed since the
-# commit that tools/tidy.py knows to have passed. Prints none if the clone lacks that commit.
+# Prints the labels of the tests that need no sanitizers, because their subjects have not changed since the commit that
+# tools/tidy.py knows to have passed. Prints none if the clone lacks that commit.
 unchanged_suites() {
-    local passed_commit
+    local passed_commit folder
     passed_commit=$(sed -n 's/^PASSED_COMMIT = "\(.*\)"$/\1/p' tools/tidy.py)
     { git diff --name-only "$passed_commit" -- && git ls-files --others --exclude-standard; } >"$work/changed" 2>/dev/null ||
         return 0
@@ -143,6 +143,11 @@ unchanged_suites() {
         FILENAME == ARGV[1] { sub(/^tests\/unit\//, ""); sub(/(_test|_int)?\.[ch]$/, ""); changed[$0]; next }
         { module = $0; sub(/:/, "/", module); sub(/^\/\/tests\/unit\//, "", module); sub(/_test$/, "", module) }
         /^\/\/tests\/unit\// && !(module in changed)' "$work/changed" -
+    # The other tests of a top folder need all of that folder built, and any change in it or in lib/ can affect them.
+    for folder in admin paxos ring router shard; do
+        grep -qE "^(tests/(unit|golden|fuzz)/)?($folder|lib)/" "$work/changed" ||
+            tests_with "let all = tests(//...) in \$all" | grep -E "^//tests/[a-z]+/${folder}[/:]" || true
+    done
 }
 
 # labels_of BASE TAG... -- prints the labels of tests with one of the tags. Without --all it omits repetitions.

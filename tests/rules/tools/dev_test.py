@@ -234,11 +234,13 @@ class DevTest(unittest.TestCase):
         tests = {f"//tests/unit/a:b/{name}_test": {"tags": ["unit", "if_changed"], "log": synthesis(count, count)}
                  for name, count in counts.items()}
         self.script("tools/tidy.py", '#!/bin/bash\n: \'\nPASSED_COMMIT = "passed"\n\'\n')
+        hosts = {f"//tests/unit/{folder}:host_test": {"tags": ["unit"], "log": synthesis(count, count)}
+                 for folder, count in {"router": 100, "shard": 10}.items()}
         self.assertEqual(self.last_line(tests, 0, ("--all",)), "2224 passed, 0 failed")
         for name in counts:
             self.script(f"a/b/{name}.c", "")
         git("init")
-        git("add", "a")
+        git("add", "a", "lib")
         git("commit", "-m", "passed")
         git("tag", "passed")
         self.script("a/b/module.c", "changed")
@@ -246,6 +248,8 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.last_line(tests, 0, ("--all",)), "1224 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--all", "//a:all")), "2220 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "2220 passed, 0 failed")
+        self.script("shard/any.c", "new")
+        self.assertEqual(self.last_line(hosts, 0, ("--all",)), "124 passed, 0 failed")
 
     def test_continuous_integration_runs_what_a_newcomer_runs_and_then_all(self):
         scenario = {"tests": {"//a:x_test": {"tags": ["unit"], "log": synthesis(3, 3)}}}

@@ -115,6 +115,18 @@ static bool has_its_shards(const struct cluster_order *grow, const struct cluste
            (last->kind != CLUSTER_ORDER_GROW || last->shards > last->shards_before);
 }
 
+/* A repair may give replicas to a new node before its order does. The order then has to wait for those copies. */
+static bool has_voter(const struct cluster_map *map, uint32_t node)
+{
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        for (uint32_t i = 0; i < map->groups[g].replica_count; i++) {
+            if (map->groups[g].replicas[i].node == node && map->groups[g].replicas[i].voter)
+                return true;
+        }
+    }
+    return false;
+}
+
 /* An empty plan would be no test for this. Sizes and loads keep changing, so a planner may find a move at any time. */
 static bool is_needless(const struct order_facts *facts, const struct order_plan *plan)
 {
@@ -124,8 +136,8 @@ static bool is_needless(const struct order_facts *facts, const struct order_plan
         return false;
     for (uint32_t at = 0; at < map->node_count; at++) {
         if (cluster_order_removes(facts->order, map->nodes[at].id) ||
-            (cluster_order_fills(facts->order, map->nodes[at].id) && plan->now[at].replicas == 0 &&
-             plan->then[at].replicas > 0))
+            (cluster_order_fills(facts->order, map->nodes[at].id) && plan->then[at].replicas > 0 &&
+             !has_voter(map, map->nodes[at].id)))
             return false;
     }
     if (facts->order->kind != CLUSTER_ORDER_GROW)

@@ -102,9 +102,9 @@ class Cluster(keyed.KeyedCluster):
         """Adds a new node at each place, and waits until every shard has three voters again."""
         for place in places:
             self.start_new(f"new{place}", place)
-            self.says("node", "add", self.at(place), "--yes")
+            said = self.says("node", "add", self.at(place), "--yes")
             added = next(row["node"] for row in self.json("node", "list")["nodes"] if row["address"] == self.at(place))
-            assert any(added in nodes for nodes in self.voters().values()), "node add has ended early"
+            assert any(added in nodes for nodes in self.voters().values()), f"node add has ended early: {said}"
         self.wait_whole()
 
     def wait_whole(self):

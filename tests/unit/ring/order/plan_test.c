@@ -95,6 +95,23 @@ Test(order_plan, new_shards_begin_on_the_new_nodes_and_are_never_copied)
     cr_assert(plan.vnodes.decision.subject == 1 && plan.vnodes.decision.before_per_mille == 2515);
 }
 
+Test(order_plan, a_node_whose_first_replicas_are_on_their_way_still_needs_its_order)
+{
+    struct wire_sentence why;
+    struct cluster_order order = {0};
+    begin(3, 1);
+    rig.map.nodes[2].state = CLUSTER_NODE_REMOVED;
+    rig_work(0);
+    cr_assert_gt(rig_replicas_on(4), 0);
+    struct cluster_order wanted = rig_order_of(wish);
+    struct order_facts facts = rig_facts();
+    wanted.kind = CLUSTER_ORDER_REPLACE;
+    cr_assert_eq(cluster_order_give(&order, &rig.map, &wanted, &why), TORC_OK);
+    facts.order = &order;
+    cr_assert_eq(order_plan_preview(&facts, &plan), TORC_OK, "%s", plan.refusal);
+    cr_assert_not(plan.is_needless);
+}
+
 Test(order_plan, a_repeat_stays_needless_when_the_data_changes)
 {
     begin(6, 2);

@@ -13,7 +13,7 @@ def two_commands_choose_one_number(cluster):
     first, second, again = (cluster.run("node", "add", at).wait_for_question() for at in addresses + addresses[1:])
     texts = [first.answer().finish(), second.answer().finish(), again.answer().finish()]
     for text in texts:
-        assert re.search(r"(?m)^ +4 +tcp:.* joins", text) and "format" not in text, text
+        assert re.search(r" 4 tcp:\S+ (?:(?!tcp:).)* joins", text) and "format" not in text, text
     assert all(f"The node at {addresses[1]} is node 5" in text for text in texts[1:]), texts
     nodes = cluster.nodes()
     assert [row["address"] for row in nodes.values()][3:] == addresses, nodes

@@ -142,6 +142,8 @@ struct raising {
     const struct admin_status *status;
     const struct admin_upgrade_options *options;
     struct admin_error *error;
+    /* The first map that was seen with the new level, or 0. Moves may make newer maps faster than the nodes are asked. */
+    uint64_t raised_version;
 };
 
 /* Has each node mark its stored data. */
@@ -199,12 +201,14 @@ static bool all_have(struct raising *raising, uint32_t level)
             raising->error,
             "the cluster has feature level %u, and no node answers with a map of that level yet",
             level);
+    else if (raising->raised_version == 0)
+        raising->raised_version = now.map->version;
     for (size_t i = 0; all && i < map->node_count; i++) {
         const struct admin_status_node *node = admin_status_listed(&now, map->nodes[i].id);
         if (is_left_out(raising->options, map->nodes[i].id))
             continue;
         all = node != NULL && node->report != NULL && node->report->level >= level &&
-              node->report->map_version >= now.map->version;
+              node->report->map_version >= raising->raised_version;
         if (!all)
             ADMIN_FAIL_INTO(
                 raising->error,

@@ -95,6 +95,8 @@ async function semaphore() {
     assert.equal(taken.filter(Boolean).length, 3);
     await locks[taken.indexOf(true)].release();
     assert(await locks[taken.indexOf(false)].tryAcquire());
+    // A lock that is kept renews itself during the later cases, and ends the process if one renewal is late.
+    await Promise.all(locks.map((lock) => lock.release()));
 }
 
 async function keyv() {

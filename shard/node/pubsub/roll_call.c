@@ -62,12 +62,13 @@ static bool has_leader_answered(const struct cluster_map_group *group,
                                 const struct shard_attendance *answers)
 {
     for (size_t i = 0; i < group->replica_count; i++) {
-        const uint32_t leads = attendance_of(group, answers, i);
+        const uint32_t candidate = attendance_of(group, answers, i);
         int balance = 0;
         for (size_t k = 0; k < group->replica_count; k++) {
             if (group->replicas[k].voter)
-                balance +=
-                    (attendance_of(group, answers, k) | WIRE_ATTENDS_AS_LEADER) == leads ? 1 : -1;
+                balance += (attendance_of(group, answers, k) | WIRE_ATTENDS_AS_LEADER) == candidate
+                               ? 1
+                               : -1;
         }
         if (balance > 0)
             return true;
@@ -100,7 +101,8 @@ static bool may_have_keys(const struct cluster_map *map, uint32_t group)
 }
 
 /* A node that does not answer may be dead or cut off. That matters only if it may lead a shard. In doubt, only the leader's
- * answer will do, since nobody else reports late commits. A new shard has none, and its first election may take seconds. */
+ * answer will do, since nobody else reports late commits. A shard without keys has no such commits, so the call need not
+ * wait for a new shard's first election. */
 static bool is_complete(struct shard_sequencer *sequencer)
 {
     if (!is_needed(sequencer) || TORC_MUTANT(ROLL_CALL_SKIPPED))

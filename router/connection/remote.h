@@ -27,6 +27,8 @@ enum router_remote_type {
     /* router/transaction/home, from level 24 on. */
     ROUTER_REMOTE_HOME, /* The sender is the home of keys. `value` is the rank, and each word a key's u64 hash. */
     ROUTER_REMOTE_HOME_STOPS, /* It is the home of no key any more. */
+    /* It is slow, but alive. For each handover that it still runs, a word has the u64 sum of its origin and number. */
+    ROUTER_REMOTE_HOME_WORKS,
     /* Transactions for their home. `from` is the number of the oldest handover with the same reply row that has no
      * outcome, and `value` the nodes' time. */
     ROUTER_REMOTE_HANDOVER,

@@ -236,11 +236,9 @@ void router_transactions_take(struct router *router, const struct router_remote 
 {
     if (message->type == ROUTER_REMOTE_HANDOVER)
         router_guests_take(router, message, &call_type);
-    if (message->type == ROUTER_REMOTE_HOME)
+    else if (message->type != ROUTER_REMOTE_REPLIES)
         router_homes_take(router, message);
-    if (message->type == ROUTER_REMOTE_HOME_STOPS)
-        router_homes_forget(router, message->router);
-    if (message->type == ROUTER_REMOTE_REPLIES || message->type == ROUTER_REMOTE_HOME_STOPS)
+    if (message->type != ROUTER_REMOTE_HANDOVER && message->type != ROUTER_REMOTE_HOME)
         router_origin_take(router, message);
 }
 
@@ -859,8 +857,8 @@ uint64_t router_transactions_start(struct router *router)
     if (all->changed || router->now_us >= all->lapse_at_us)
         form_batches(router);
     advance_ready(all);
-    router_homes_turn(router);
-    uint64_t homes_at_us = base_earlier(router_origin_turn(router), returns_at_us);
+    uint64_t homes_at_us = base_earlier(router_homes_turn(router), returns_at_us);
+    homes_at_us = base_earlier(router_origin_turn(router), homes_at_us);
     if (all->publishing.count > 0)
         homes_at_us = base_earlier(homes_at_us, router_messages_wake_at_us(router));
     uint64_t catalog_at_us = router_catalog_turn(router);

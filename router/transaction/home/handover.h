@@ -20,7 +20,7 @@
 #include "router/transaction/state/transaction.h"
 
 enum {
-    /* An origin waits so long for an answer, and a home takes no handover that is older. That leaves room for one
+    /* An origin waits so long for a silent home, and a home takes no handover that is older. That leaves room for one
      * change of the relay, and for the recall within a second. */
     ROUTER_HANDOVER_US = 500000,
     ROUTER_REPLY_KEY_SIZE = BASE_KEY_HEAD_SIZE + sizeof("replies:") - 1 + 3 * 16,
@@ -46,7 +46,7 @@ struct router_guests {
     unsigned flags; /* enum router_replies_flags */
     bool is_broken; /* One goes back, so no later one may run here. */
     bool computes;  /* One of them needs a router. */
-    /* For returns.c: the rank of their keys, when they came, and how many have taken effect. */
+    /* The rank of their keys, when they came, and how many have taken effect. */
     uint64_t rank, came_us;
     size_t done_count;
     struct router_link link;

@@ -1,17 +1,20 @@
 #include "router/transaction/home/homes.h"
 
 #include "lib/base/assert.h"
+#include "lib/base/deadline.h"
 #include "lib/base/hash.h"
 #include "router/transaction/home/handover.h"
 
 enum {
     HOMES_COUNT = 4096, /* Keys that share a place take it from each other. */
     REPEAT_US = ROUTER_HOME_US / 4,
+    SLOW_US = ROUTER_HANDOVER_US / 4, /* So an origin can miss one notice of a slow home. */
 };
 
 struct router_homes {
     struct router_home by_hash[HOMES_COUNT];
-    bool has_announced;
+    uint64_t own_until_us; /* This router's last announcement ends then. */
+    uint64_t notice_at_us;
 };
 
 /* Most routers never hear of a hot key, and need no table. */
@@ -58,6 +61,15 @@ static void home_note(struct router *router, struct router_home home)
         homes_make(router)->by_hash[home.key_hash % HOMES_COUNT] = home;
 }
 
+static void homes_end_at(struct router *router, uint64_t home, uint64_t until_us)
+{
+    struct router_homes *homes = router_transactions_of(router)->homes;
+    for (size_t i = 0; homes != NULL && i < HOMES_COUNT; i++) {
+        if (homes->by_hash[i].router == home && router->now_us < homes->by_hash[i].until_us)
+            homes->by_hash[i].until_us = until_us;
+    }
+}
+
 /* ---- Announcing ---- */
 
 /* Keys that are only read stay out. One key with settings would otherwise bring all queues to one router. */
@@ -78,7 +90,7 @@ static void announce(const struct router_batch *batch, const struct router_trans
         router_remote_word_append(&words, base_bytes_of(word, sizeof(word)));
     }
     if (words.size > 0) {
-        homes_make(router)->has_announced = true;
+        homes_make(router)->own_until_us = router->now_us + ROUTER_HOME_US;
         router_remote_send(router, (struct router_remote){.type = ROUTER_REMOTE_HOME,
                                                           .to = ROUTER_REMOTE_ALL,
                                                           .value = rank,
@@ -108,16 +120,23 @@ static bool needs_home(const struct router *router, const struct router_transact
                                              router_handover_admits(router, transaction);
 }
 
+static bool is_slow(const struct router_batch *batch)
+{
+    return batch != NULL && batch->router->now_us >= batch->began_us + SLOW_US;
+}
+
 void router_homes_announce(const struct router_batch *batch)
 {
     struct router *router = batch->router;
     bool is_shared = joins_routers(batch);
+    /* A slow transaction may have no time for another conflict. */
+    uint32_t hot_from = is_slow(batch) ? 1 : ROUTER_RESERVE_FROM_CONFLICTS;
     for (const struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-        if (!is_shared && at->conflicts < ROUTER_RESERVE_FROM_CONFLICTS)
+        if (!is_shared && at->conflicts < hot_from)
             continue;
         const struct router_home *home = router_home_of(router, at);
         bool is_due = home == NULL
-                          ? at->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS
+                          ? at->conflicts >= hot_from
                           : home->router == router->first_id &&
                                 router->now_us + ROUTER_HOME_US >= home->until_us + REPEAT_US;
         if (is_due && router_handovers_are_possible(router) && needs_home(router, at))
@@ -126,30 +145,79 @@ void router_homes_announce(const struct router_batch *batch)
     }
 }
 
-void router_homes_turn(struct router *router)
+/* ---- A slow home ---- */
+
+static bool runs_slow_batch(const struct router *router)
 {
-    struct router_homes *homes = router_transactions_of(router)->homes;
-    if (!router->is_leaving || homes == NULL || !homes->has_announced)
-        return;
-    homes->has_announced = false;
-    router_remote_send(
-        router, (struct router_remote){.type = ROUTER_REMOTE_HOME_STOPS, .to = ROUTER_REMOTE_ALL});
+    const struct router_transaction *at = router_transactions_of(router)->first;
+    for (; at != NULL; at = at->next) {
+        const struct router_home *home = is_slow(at->batch) ? router_home_of(router, at) : NULL;
+        if (home != NULL && home->router == router->first_id &&
+            !router_transaction_lacks_leader(router, at))
+            return true;
+    }
+    return false;
+}
+
+/* A slow batch outlasts an announcement and the patience of its origins. Their recalls would make it fail, and their own
+ * runs would conflict with the next one. But a home that misses the leader stays silent, since an origin may reach it. */
+static void notice_send(struct router *router, struct router_homes *homes)
+{
+    const struct router_link *at = router_transactions_of(router)->guests.first;
+    struct base_builder words = base_builder_empty(router->allocator);
+    for (uint8_t word[sizeof(uint64_t)]; at != NULL; at = at->next) {
+        const struct router_guests *guests = at->item;
+        uint32_t group = router_courier_key_group(router->courier,
+                                                  base_bytes_of(guests->key, sizeof(guests->key)));
+        base_put_le64(word, guests->origin + guests->number);
+        if (router->now_us >= guests->came_us + SLOW_US &&
+            !router_courier_misses_leader(router->courier, group))
+            router_remote_word_append(&words, base_bytes_of(word, sizeof(word)));
+    }
+    if (words.size > 0 || runs_slow_batch(router)) {
+        homes->own_until_us = router->now_us + ROUTER_HOME_US;
+        homes_end_at(router, router->first_id, homes->own_until_us);
+        router_remote_send(router, (struct router_remote){.type = ROUTER_REMOTE_HOME_WORKS,
+                                                          .to = ROUTER_REMOTE_ALL,
+                                                          .words = base_builder_bytes(&words)});
+    }
+    base_builder_fini(&words);
+}
+
+uint64_t router_homes_turn(struct router *router)
+{
+    const struct router_transactions *all = router_transactions_of(router);
+    struct router_homes *homes = all->homes;
+    if (homes == NULL || (router->now_us >= homes->own_until_us && all->guests.first == NULL))
+        return BASE_NEVER;
+    if (router->is_leaving) {
+        if (homes->own_until_us != 0)
+            router_remote_send(router, (struct router_remote){.type = ROUTER_REMOTE_HOME_STOPS,
+                                                              .to = ROUTER_REMOTE_ALL});
+        homes->own_until_us = 0;
+        return BASE_NEVER;
+    }
+    if (router->now_us >= homes->notice_at_us) {
+        homes->notice_at_us = router->now_us + SLOW_US;
+        notice_send(router, homes);
+    }
+    return homes->notice_at_us;
 }
 
 /* ---- Hearing ---- */
 
 void router_homes_forget(struct router *router, uint64_t home)
 {
-    struct router_homes *homes = router_transactions_of(router)->homes;
-    for (size_t i = 0; homes != NULL && i < HOMES_COUNT; i++) {
-        if (homes->by_hash[i].router == home)
-            homes->by_hash[i].until_us = 0;
-    }
+    homes_end_at(router, home, 0);
 }
 
 void router_homes_take(struct router *router, const struct router_remote *message)
 {
-    TORC_ASSERT(message->type == ROUTER_REMOTE_HOME);
+    if (message->type != ROUTER_REMOTE_HOME) {
+        bool works = message->type == ROUTER_REMOTE_HOME_WORKS;
+        homes_end_at(router, message->router, works ? router->now_us + ROUTER_HOME_US : 0);
+        return;
+    }
     struct base_bytes rest = message->words, word;
     while (router_remote_word_next(&rest, &word) && word.size == sizeof(uint64_t))
         home_note(router, (struct router_home){.key_hash = base_get_le64(word.data),

@@ -31,11 +31,11 @@ const struct router_home *router_home_of(const struct router *router,
 
 /* Call it when a batch has run, and is about to commit. */
 void router_homes_announce(const struct router_batch *batch);
-/* Tells the other routers once that this router stops, if it may be a home. */
-void router_homes_turn(struct router *router);
+/* Tells the other routers that this home is slow, or that it stops. Returns when the next turn is due. */
+uint64_t router_homes_turn(struct router *router);
 /* Drops all announcements of the router with this first client id. */
 void router_homes_forget(struct router *router, uint64_t home);
-/* Takes a ROUTER_REMOTE_HOME. */
+/* Takes a ROUTER_REMOTE_HOME, HOME_STOPS or HOME_WORKS. */
 void router_homes_take(struct router *router, const struct router_remote *message);
 
 #endif /* TORC_ROUTER_TRANSACTION_HOME_HOMES_H */

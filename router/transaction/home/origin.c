@@ -27,6 +27,7 @@ struct reply_row {
     uint64_t until_us;            /* Until then the keys get no other row. */
     bool hands_out;               /* The replies have had data of which they were the only copy. */
     uint64_t recall_at_us;        /* Not BASE_NEVER: no answer can make the recall needless. */
+    uint64_t heard_us;            /* The home has then said that it runs the oldest handover. */
     struct base_builder recalled; /* The row's last value, while its replies wait for the ticket. */
     uint64_t ticket;              /* 0: there is none. */
     struct router_list handovers; /* They have no outcome yet. The oldest is first. */
@@ -162,6 +163,20 @@ static void answer_take(struct router *router, struct router_handover *handover,
         handover_end(router, handover, answer->words, NULL);
 }
 
+/* Only the oldest handover counts, so that later ones do not hide its loss. No notice extends the wait beyond a timeout. */
+static void notice_take(const struct router *router, struct reply_row *row, struct base_bytes words)
+{
+    const struct router_handover *oldest = row->handovers.first->item;
+    if (router->now_us - oldest->began_us + ROUTER_HANDOVER_US >
+        router_deadline_us(router) - router->now_us)
+        return;
+    for (struct base_bytes word; router_remote_word_next(&words, &word);) {
+        if (word.size == sizeof(uint64_t) &&
+            base_get_le64(word.data) == router->first_id + oldest->number)
+            row->heard_us = router->now_us;
+    }
+}
+
 void router_origin_take(struct router *router, const struct router_remote *message)
 {
     const struct router_list *rows = &router_transactions_of(router)->reply_rows;
@@ -169,10 +184,12 @@ void router_origin_take(struct router *router, const struct router_remote *messa
         struct reply_row *row = link->item;
         if (row->home != message->router)
             continue;
-        if (message->type == ROUTER_REMOTE_HOME_STOPS) {
+        if (message->type == ROUTER_REMOTE_HOME_STOPS)
             row->recall_at_us = 0;
+        if (message->type == ROUTER_REMOTE_HOME_WORKS && row->handovers.first != NULL)
+            notice_take(router, row, message->words);
+        if (message->type != ROUTER_REMOTE_REPLIES)
             continue;
-        }
         for (const struct router_link *at = row->handovers.first; at != NULL; at = at->next) {
             struct router_handover *handover = at->item;
             if (handover->number == message->number && message->to == router->first_id) {
@@ -252,9 +269,10 @@ static uint64_t recall_at_us(const struct router *router, const struct reply_row
     if (row->handovers.first == NULL || row->call.pending > 0 || row->recalled.size > 0)
         return BASE_NEVER;
     const struct router_handover *oldest = row->handovers.first->item;
+    uint64_t silent_since_us = row->heard_us > oldest->began_us ? row->heard_us : oldest->began_us;
     return row->recall_at_us != BASE_NEVER ? row->recall_at_us
            : router->draining              ? 0
-                                           : oldest->began_us + ROUTER_HANDOVER_US;
+                                           : silent_since_us + ROUTER_HANDOVER_US;
 }
 
 /* The home's commits with messages hold a ticket on the row until those are out. A reply from the row must not come

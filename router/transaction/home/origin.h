@@ -24,7 +24,7 @@ bool router_origin_hands_over(struct router *router, struct router_transaction *
                               bool is_first, struct router_handover **forming);
 /* Sends the handovers of that pass, and the recalls that are due. Returns when the next turn is due. */
 uint64_t router_origin_turn(struct router *router);
-/* Takes a ROUTER_REMOTE_REPLIES or a ROUTER_REMOTE_HOME_STOPS. */
+/* Takes a ROUTER_REMOTE_REPLIES, HOME_STOPS or HOME_WORKS. */
 void router_origin_take(struct router *router, const struct router_remote *message);
 /* After the connections are freed. */
 void router_origin_free_all(const struct base_allocator *allocator,

@@ -46,7 +46,9 @@ static void deliver(struct two_router *at)
     for (size_t cursor = 0; queue_next(&at->sent, &cursor, &envelope);) {
         bool is_request = envelope.type != WIRE_TYPE_RELAY;
         envelope.number = ++at->number;
-        if (is_request && at->holds_requests)
+        bool is_early = at->request_period_ms != 0 && envelope.type != WIRE_TYPE_HELLO &&
+                        trio_now_ms(two_trio) % at->request_period_ms != 0;
+        if (is_request && (at->holds_requests || is_early))
             queue_add(&held, &envelope);
         else if (!is_request || !at->loses_requests ||
                  (at->spares_hellos && envelope.type == WIRE_TYPE_HELLO))
@@ -121,6 +123,14 @@ void two_run(uint64_t ms)
 {
     for (uint64_t i = 0; i < ms; i++)
         step();
+}
+
+void two_slow_down(struct two_router *at, uint32_t request_period_ms)
+{
+    struct router_config config = *router_config_of(at->router);
+    config.courier.request_timeout_ms = 5 * TWO_TIMEOUT_MS;
+    router_reconfigure(at->router, &config);
+    at->request_period_ms = request_period_ms;
 }
 
 /* ---- Clients ---- */

@@ -17,7 +17,8 @@ struct two_router {
     bool is_stopped;                    /* It takes no turns, and its messages wait. */
     bool holds_requests, loses_answers; /* Neither touches the messages between routers. */
     bool loses_requests, spares_hellos;
-    bool loses_relayed; /* The messages of the other router, and those of the sequencer. */
+    uint32_t request_period_ms; /* Not 0: its requests, except HELLOs, leave only so often. */
+    bool loses_relayed;         /* The messages of the other router, and those of the sequencer. */
 
     struct counting counting;
     struct base_builder sent, received; /* Whole messages, each behind its size. */
@@ -34,6 +35,8 @@ extern struct two_router *two_home, *two_origin;
 void two_begin(void);
 void two_end(void);
 void two_run(uint64_t ms);
+/* Sets `request_period_ms`, and gives the router's requests five times the timeout. */
+void two_slow_down(struct two_router *at, uint32_t request_period_ms);
 void two_send(struct two_router *at, uint32_t client, const char *line);
 /* Runs until the client has got something, and returns all that it has got since the last call. */
 const char *two_await(struct two_router *at, uint32_t client);

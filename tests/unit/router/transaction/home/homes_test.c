@@ -18,6 +18,21 @@ Test(router_homes, the_scripts_of_two_routers_meet_no_conflict)
     cr_assert_eq(strtoull(two_ask(two_origin, 0, "INCRBY hot 0") + 1, NULL, 10), count);
 }
 
+/* As in a job queue, each read names the next key. So a batch takes longer than an announcement holds. */
+Test(router_homes, slow_scripts_get_a_home_and_keep_it)
+{
+    const char *script = "EVAL \"local n = redis.call('incr', KEYS[1]) for i = 1, 3 do "
+                         "redis.call('get', n .. ':' .. i) end return n\" 1 hot";
+    two_slow_down(&two_routers[0], 50 /* ms */);
+    two_slow_down(&two_routers[1], 60 /* ms */);
+    (void)two_load(4, script, 5000 /* ms */);
+    uint64_t conflicts = SUM(conflicts), guests = SUM(guests);
+    (void)two_load(4, script, 3000 /* ms */);
+    cr_assert_gt(SUM(guests), guests);
+    cr_assert_eq(SUM(recalls), 0);
+    cr_assert_eq(SUM(conflicts), conflicts);
+}
+
 Test(router_homes, a_key_that_one_router_uses_loses_its_home)
 {
     two_make_hot();

@@ -47,6 +47,55 @@ Test(router_origin, clients_go_on_within_a_second_when_the_home_dies)
     cr_assert_eq(two_origin->router->stats.recalls, 1);
 }
 
+/* Each read names the next key, so the script needs eight round trips. */
+static const char *const many_reads =
+    "EVAL \"local key = 'a' while key do key = redis.call('get', key) end "
+    "return redis.call('incr', KEYS[1])\" 1 hot";
+
+static void slow_home(uint32_t request_period_ms)
+{
+    cr_assert_str_eq(two_ask(two_home, 0, "MSET a b b c c d d e e f f g g h"), "+OK\r\n");
+    two_slow_down(two_home, request_period_ms);
+}
+
+Test(router_origin, a_slow_home_keeps_its_guests_until_it_dies)
+{
+    two_slow_down(two_origin, 1 /* ms */);
+    slow_home(100 /* ms */);
+    two_send(two_origin, 0, many_reads);
+    two_run(HANDOVER_MS + 200);
+    cr_assert_eq(router_transactions_of(two_home->router)->guest_count, 1);
+    cr_assert_eq(two_origin->router->stats.recalls, 0);
+    two_home->is_stopped = true;
+    uint64_t from_ms = trio_now_ms(two_trio);
+    cr_assert_str_eq(two_await(two_origin, 0), ":1\r\n");
+    cr_assert_lt(trio_now_ms(two_trio), from_ms + HANDOVER_MS + 50);
+}
+
+Test(router_origin, a_slow_home_does_not_hide_a_lost_handover)
+{
+    two_slow_down(two_origin, 1 /* ms */);
+    slow_home(100 /* ms */);
+    two_home->loses_relayed = true;
+    two_send(two_origin, 0, TWO_INCR);
+    two_run(10);
+    two_home->loses_relayed = false;
+    two_send(two_origin, 1, many_reads);
+    two_run(HANDOVER_MS);
+    cr_assert_eq(router_transactions_of(two_home->router)->guest_count, 1);
+    cr_assert_eq(two_origin->router->stats.recalls, 1);
+    cr_assert_str_eq(two_await(two_origin, 0), ":1\r\n");
+}
+
+Test(router_origin, no_home_keeps_a_guest_beyond_the_timeout)
+{
+    slow_home(200 /* ms */);
+    two_send(two_origin, 0, many_reads);
+    two_run(TWO_TIMEOUT_MS + 1);
+    cr_assert_eq(router_transactions_of(two_home->router)->guest_count, 1);
+    cr_assert_eq(two_origin->router->stats.recalls, 1);
+}
+
 /* Each hot key has a rank and a reply row of its own. */
 Test(router_origin, a_client_waits_only_once_for_a_dead_home_of_several_keys)
 {

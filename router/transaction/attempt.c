@@ -343,6 +343,17 @@ static void go_on(struct router_batch *batch)
     }
 }
 
+static void step_note(struct router_batch *batch)
+{
+    struct router_transactions *all = router_transactions_of(batch->router);
+    uint64_t took_us = batch->router->now_us - batch->stepped_us;
+    if (batch->stepped_us != 0 && batch->failure.type == 0)
+        all->slowest_step_us = took_us > all->slowest_step_us
+                                   ? took_us
+                                   : all->slowest_step_us - all->slowest_step_us / 32;
+    batch->stepped_us = batch->router->now_us;
+}
+
 void router_attempt_advance(struct router_batch *batch)
 {
     static const struct router_outcome unwanted = {
@@ -357,6 +368,7 @@ void router_attempt_advance(struct router_batch *batch)
         round_release(batch);
         return;
     }
+    step_note(batch);
     if (computes_for_nobody(batch)) {
         end(batch, &unwanted);
         return;

@@ -721,17 +721,29 @@ static void pattern_keep(struct router *router, const struct router_transaction 
         place_of(router_transactions_of(router), transaction->pattern_claim)->blocked = true;
 }
 
+/* A batch that is only slow keeps its claims, or the next one on its keys would conflict with it. One that is stuck, as
+ * behind a lock on another key, loses them. Those that wait for it always keep half of their timeout. */
+static uint64_t claims_lapse_at_us(const struct router_batch *batch)
+{
+    const struct router *router = batch->router;
+    if (batch->is_round)
+        return batch->lapses_us;
+    uint64_t usual_us = 2 * router_transactions_of(router)->slowest_step_us;
+    uint64_t until_us =
+        base_earlier(batch->stepped_us + CLAIM_US + usual_us,
+                     batch->began_us + (router_deadline_us(router) - router->now_us) / 2);
+    /* Commands that have left the rounds have met locks already. Side by side they would only wait for each other. */
+    if (has_left_rounds(batch->first))
+        until_us = batch->began_us + router_rounds_patience_us(router);
+    return until_us + (uint64_t)batch->reserve_ms * 1000;
+}
+
 /* Blocks the places of a transaction that is in a batch. Returns when its claims lapse. */
 static uint64_t running_note(struct pass *pass, const struct router_transaction *transaction)
 {
     struct router_batch *batch = transaction->batch;
     struct places places;
-    /* Commands that have left the rounds have met locks already. Side by side they would only wait for each other. */
-    uint64_t claim_us =
-        has_left_rounds(batch->first) ? router_rounds_patience_us(pass->router) : CLAIM_US;
-    uint64_t until_us = batch->is_round
-                            ? batch->lapses_us
-                            : batch->began_us + claim_us + (uint64_t)batch->reserve_ms * 1000;
+    uint64_t until_us = claims_lapse_at_us(batch);
     bool holds = pass->router->now_us < until_us &&
                  (batch->is_round || claims_keys(pass->router, transaction));
     bool is_shared =

@@ -6,7 +6,7 @@
  * same keys then begin as one batch. The more clients want a key, the more each commit carries.
  *
  * Each transaction also claims its connection, which keeps the order of a pipeline. Claims on keys are
- * not needed for correctness, so they lapse when a batch takes long. Those on patterns stay.
+ * not needed for correctness, so they lapse when a batch is stuck. Those on patterns stay.
  */
 #ifndef TORC_ROUTER_TRANSACTION_SCHEDULER_H
 #define TORC_ROUTER_TRANSACTION_SCHEDULER_H

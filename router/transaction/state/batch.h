@@ -124,6 +124,7 @@ struct router_batch {
     unsigned traits;
     struct wire_limits limits; /* As they were when it began. */
     uint64_t began_us, deadline_us;
+    uint64_t stepped_us;   /* When it last had all the answers that it waited for. */
     uint64_t explained_us; /* Its transactions know the causes of their waits up to this time. */
     uint64_t yielded_us;   /* Since when it lets others run. 0: it does not. */
 

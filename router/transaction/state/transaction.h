@@ -190,9 +190,10 @@ struct router_transactions {
     struct router_claimed *claimed; /* scheduler.c */
     size_t claimed_capacity;
     struct base_hash_table claimed_by_hash;
-    size_t run_count;        /* Scripts that have begun and not ended. */
-    uint64_t displace_at_us; /* When eval.c may look again for scripts that wait long. */
-    size_t pool_size;        /* Bytes of all workspaces but that of `outside_pool`. */
+    uint64_t slowest_step_us; /* How long a recent batch has waited for its answers. */
+    size_t run_count;         /* Scripts that have begun and not ended. */
+    uint64_t displace_at_us;  /* When eval.c may look again for scripts that wait long. */
+    size_t pool_size;         /* Bytes of all workspaces but that of `outside_pool`. */
     struct router_batch *outside_pool;
     /* For slices.c: an idle fiber, the command that may pass the shared memory, and the bytes of all. */
     struct router_slices *spare_slices, *largest_slices;

@@ -18,11 +18,30 @@ Test(router_homes, the_scripts_of_two_routers_meet_no_conflict)
     cr_assert_eq(strtoull(two_ask(two_origin, 0, "INCRBY hot 0") + 1, NULL, 10), count);
 }
 
-/* As in a job queue, each read names the next key. So a batch takes longer than an announcement holds. */
+/* As in a job queue, each script learns its further keys from the hot one. */
+static const char *const script = "EVAL \"local n = redis.call('incr', KEYS[1]) for i = 1, 3 do "
+                                  "redis.call('get', n .. ':' .. i) end return n\" 1 hot";
+
+/* Each client comes while the batch of an earlier one runs. */
+Test(router_homes, the_slow_scripts_of_one_router_need_no_home)
+{
+    struct two_router *at = &two_routers[0];
+    two_slow_down(at, 150 /* ms */);
+    for (uint32_t ms = 0; ms < 6000; ms += 10, two_run(10)) {
+        for (uint32_t i = 0; i < 3; i++) {
+            cr_assert_neq(at->outputs[i][0], '-', "%s", at->outputs[i]);
+            if (at->outputs[i][0] != '\0' || ms == i * 130)
+                two_send(at, i, script);
+            at->outputs[i][0] = '\0';
+        }
+    }
+    cr_assert_gt(SUM(batches), 3);
+    cr_assert_eq(SUM(conflicts), 0);
+}
+
+/* A batch takes longer than an announcement holds. */
 Test(router_homes, slow_scripts_get_a_home_and_keep_it)
 {
-    const char *script = "EVAL \"local n = redis.call('incr', KEYS[1]) for i = 1, 3 do "
-                         "redis.call('get', n .. ':' .. i) end return n\" 1 hot";
     two_slow_down(&two_routers[0], 50 /* ms */);
     two_slow_down(&two_routers[1], 60 /* ms */);
     (void)two_load(4, script, 5000 /* ms */);

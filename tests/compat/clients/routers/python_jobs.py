@@ -45,6 +45,9 @@ def add_all(add):
 def run_queue(call):
     """The keys of the jobs have slots of all routers. A job stays in a list until it is done."""
     def add(number):
+        # Each call of redis-cli is a process, and a job takes four. On a slow machine that worker would never catch up.
+        while NAME == "redis-cli" and int(call("LLEN", WAITING)) > 25:
+            time.sleep(0.1)
         call("SET", f"{NAME}:{number}", number)
         call("LPUSH", WAITING, number)
 

@@ -1,5 +1,6 @@
 #include "shard/leader/expiries.h"
 
+#include "lib/base/assert.h"
 #include "lib/wire/keyspace.h"
 #include "lib/wire/publisher.h"
 #include "shard/machine/expiry/removal.h"
@@ -115,6 +116,8 @@ void shard_expiries_follow(struct shard_expiries *expiries, const struct consens
         shard_expiries_end(expiries);
     }
     shard_ticket_follow(expiries, now_ms);
+    /* A successor waits only for a leader that has asked for the ticket. */
+    TORC_ASSERT(!expiries->leads || !is_ordered(expiries) || expiries->shard_ticket != 0);
 }
 
 /* The predecessor may have served without a sequencer, and may never come back. Only the sequencer can tell. */
@@ -209,6 +212,7 @@ void shard_expiries_hold(struct shard_expiries *expiries, uint64_t mark,
                          const struct shard_outcome *answered)
 {
     const struct held held = {mark, answered->client, answered->number, answered->answer.size};
+    TORC_ASSERT(mark != 0 && answered->kind == SHARD_ANSWERED);
     expiries->held.allocator = expiries->allocator;
     base_builder_append(&expiries->held, base_bytes_of(&held, sizeof(held)));
     base_builder_append(&expiries->held, answered->answer);

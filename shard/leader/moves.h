@@ -1,6 +1,9 @@
 /*
  * shard/leader/moves -- moves vnodes between the leader's group and other groups. Connects the
  * mover (shard/move/mover.h) with the group's state, its log, and the leaders of other groups.
+ *
+ * At most one group owns a vnode, and only entries of the groups' logs change the owner (shard/move/vnode.h). So the
+ * mover exists only while this replica leads, and a change of leader loses nothing but the progress of a copy.
  */
 #ifndef TORC_SHARD_LEADER_MOVES_H
 #define TORC_SHARD_LEADER_MOVES_H

@@ -6,6 +6,7 @@
  * parts. While any other work waits for a key, the leader refuses the operations of new parts on that key.
  * Replicas do not know what waits, so the leader writes both decisions into the request that it proposes.
  */
+#include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "shard/leader/service_int.h"
 
@@ -121,13 +122,17 @@ void service_rounds_mark(struct shard_service *service, const struct wire_reques
                          uint64_t now_ms)
 {
     uint8_t *copy = service->waiting.bytes + service->waiting.end - request->encoded.size;
+    TORC_ASSERT(service->waiting.end - service->waiting.first >= request->encoded.size);
     if (request->ops.data[0] == WIRE_OP_ROUND_PREPARE) {
         service->rounds.has_met = true;
         part_mark(service, request, copy, now_ms);
     } else if (service->rounds.has_met && !wire_request_is_of_round(request)) {
         const struct wire_request stored = shard_request_stored(service->machine, request);
-        if (service_write_passes_parts(service, &stored))
-            copy[1] |= WIRE_REQUEST_PASSES_PARTS;
+        if (!service_write_passes_parts(service, &stored))
+            return;
+        /* Rule 5: a write of several keys could land before a round on one key, and after it on another. */
+        TORC_ASSERT(stored.passes_parts || shard_request_has_one_key(&stored));
+        copy[1] |= WIRE_REQUEST_PASSES_PARTS;
     }
 }
 

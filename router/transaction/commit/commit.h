@@ -1,5 +1,8 @@
 /*
  * router/transaction/commit/commit -- the operations with which a commit checks and writes one row of a workspace.
+ *
+ * A commit checks each row that its run has observed: the row must still have its version, or still be absent. So the
+ * run counts as if it had happened at the moment of the commit.
  */
 #ifndef TORC_ROUTER_TRANSACTION_COMMIT_COMMIT_H
 #define TORC_ROUTER_TRANSACTION_COMMIT_COMMIT_H

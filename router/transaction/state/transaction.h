@@ -1,6 +1,9 @@
 /*
  * router/transaction/state/transaction -- a transaction from its command to its reply: what it needs, and how it ends.
  * It does not know how batches run.
+ *
+ * A transaction may run in many batches, but takes effect in at most one. It ends once, with a reply or a failure, and
+ * only when the courier has no request of its call.
  */
 #ifndef TORC_ROUTER_TRANSACTION_STATE_TRANSACTION_H
 #define TORC_ROUTER_TRANSACTION_STATE_TRANSACTION_H

@@ -49,6 +49,7 @@ cc_library(
             "text.h",
         ],
     ),
+    textual_hdrs = ["notes.def"],
     visibility = [
         "//admin:__subpackages__",
         "//benchmarks/cuts:__pkg__",

@@ -147,35 +147,32 @@ static void command_append(char *text, size_t size, const char *words)
     admin_append(text, size, "%s", ADMIN_COMMAND("%s", words));
 }
 
-struct admin_text admin_worded(const char *sentence, struct wire_reason reason)
+struct admin_text admin_worded(struct wire_reason reason)
 {
-    if (!wire_trouble_has_command(reason.code))
-        return admin_text("%s", sentence);
-    struct admin_text text =
-        admin_text("%.*s", (int)strnlen(sentence, reason.detail_size), sentence);
-    (void)wire_trouble_append_with(text.text, sizeof(text.text), reason.code, reason.subject,
-                                   command_append);
-    return text;
+    struct admin_text text;
+    const bool is_worded = reason.code != WIRE_TROUBLE_NONE &&
+                           wire_reason_word(&reason, command_append, text.text, sizeof(text.text));
+    return is_worded ? text : admin_text("%s", reason.text);
 }
 
 struct admin_text admin_trouble(enum wire_trouble trouble)
 {
-    return admin_sentence(wire_sentence_of(trouble));
+    return admin_worded(wire_reason_of(trouble, ""));
 }
 
 struct admin_text admin_sentence(struct wire_sentence sentence)
 {
-    return admin_worded(sentence.text, (struct wire_reason){.code = sentence.code});
+    return admin_worded(wire_reason_read(sentence.text, sentence.code, base_bytes_of(NULL, 0)));
 }
 
-enum wire_trouble admin_reply_advice(enum torc_status status)
+struct wire_reason admin_reply_reason(enum torc_status status, const char *error)
 {
-    return status == TORC_TIMEOUT || status == TORC_LOADING ? WIRE_TROUBLE_SEE_STATUS
-           : status == TORC_TOO_LARGE                       ? WIRE_TROUBLE_SEE_LIMITS
-                                                            : WIRE_TROUBLE_NONE;
+    return status == TORC_TIMEOUT || status == TORC_LOADING ? WIRE_REASON(SEE_STATUS, error)
+           : status == TORC_TOO_LARGE                       ? WIRE_REASON(SEE_LIMITS, error)
+                                                            : WIRE_REASON(QUOTED, error);
 }
 
 struct admin_text admin_reply_error(enum torc_status status, const char *error)
 {
-    return admin_text("%s%s", error, admin_trouble(admin_reply_advice(status)).text);
+    return admin_worded(admin_reply_reason(status, error));
 }

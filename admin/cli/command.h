@@ -4,7 +4,7 @@
  *
  *     admin_fail("node %u is drained; first run %s", id, ADMIN_COMMAND("node drain %u --cancel", id));
  *
- * Nodes and the cores of ring/ name their advice by a code of lib/wire/troubles.def, which admin_worded words.
+ * Nodes, services and the cores of ring/ give a reason as a code of lib/wire/troubles.def, which admin_worded words.
  */
 #ifndef TORC_ADMIN_CLI_COMMAND_H
 #define TORC_ADMIN_CLI_COMMAND_H
@@ -17,14 +17,14 @@
 struct admin_text admin_command(const char *format, ...) __attribute__((format(printf, 1, 2)));
 #define ADMIN_COMMAND(...) admin_command(__VA_ARGS__).text
 
-/* Returns the sentence with the commands of this run. Without a code that this version knows, it stays as it is. */
-struct admin_text admin_worded(const char *sentence, struct wire_reason reason);
+/* Returns the sentence with the commands of this run. Without a code, it stays as it is. */
+struct admin_text admin_worded(struct wire_reason reason);
+#define ADMIN_WORDED(...) admin_worded(WIRE_REASON(__VA_ARGS__)).text
 /* The same for a code without arguments. */
 struct admin_text admin_trouble(enum wire_trouble trouble);
 struct admin_text admin_sentence(struct wire_sentence sentence);
-/* Returns the code of the advice for a reply of libtorc that has this status. It may be WIRE_TROUBLE_NONE. */
-enum wire_trouble admin_reply_advice(enum torc_status status);
-/* Returns the error of such a reply as it is, and then that advice. */
+/* Returns the error of a reply of libtorc as it is, and then the advice for its status. */
+struct wire_reason admin_reply_reason(enum torc_status status, const char *error);
 struct admin_text admin_reply_error(enum torc_status status, const char *error);
 
 /* Stores an option that names the cluster. Borrows the texts. */

@@ -1,9 +1,5 @@
 #include "admin/cli/error.h"
 
-#include <string.h>
-
-#include "admin/cli/command.h"
-
 bool admin_fail_with(struct admin_error *error, unsigned kind, const char *format, ...)
 {
     struct admin_error next = {.kind = kind}; /* An argument may point into `error`. */
@@ -13,42 +9,33 @@ bool admin_fail_with(struct admin_error *error, unsigned kind, const char *forma
     return false;
 }
 
-bool admin_fail_because(struct admin_error *error, unsigned kind, const char *context,
-                        const struct admin_error *cause)
+bool admin_fail_because(struct admin_error *error, unsigned kind, struct wire_reason reason)
 {
-    struct wire_reason reason = cause->reason;
-    reason.detail_size += reason.code != WIRE_TROUBLE_NONE ? (uint32_t)strlen(context) : 0;
-    admin_fail_with(error, kind, "%s%s", context, cause->text);
+    admin_fail_with(error, kind, "%s", admin_worded(reason).text);
     if (error != NULL)
         error->reason = reason;
     return false;
 }
 
-struct admin_error admin_error_of(enum wire_trouble trouble)
+struct admin_error admin_error_of(struct wire_reason reason)
 {
-    struct admin_error error = {0};
-    admin_error_advise(&error, trouble);
+    struct admin_error error;
+    admin_fail_because(&error, 0 /* kind */, reason);
     return error;
 }
 
-bool admin_error_advise(struct admin_error *error, enum wire_trouble trouble)
+struct wire_reason admin_error_reason(const struct admin_error *error, struct wire_reason otherwise)
 {
-    if (error == NULL)
-        return false;
-    error->reason =
-        (struct wire_reason){.code = trouble, .detail_size = (uint32_t)strlen(error->text)};
-    ADMIN_APPEND(error->text, "%s", admin_trouble(trouble).text);
+    return error->text[0] == '\0'                    ? (struct wire_reason){}
+           : error->reason.code != WIRE_TROUBLE_NONE ? error->reason
+                                                     : otherwise;
+}
+
+bool admin_fail_like(struct admin_error *error, unsigned kind, const struct admin_error *cause)
+{
+    if (error != NULL) {
+        *error = *cause;
+        error->kind = kind;
+    }
     return false;
-}
-
-struct base_bytes admin_error_detail(const struct admin_error *error)
-{
-    const bool has_code = error->reason.code != WIRE_TROUBLE_NONE;
-    return base_bytes_of(error->text, has_code ? error->reason.detail_size : strlen(error->text));
-}
-
-void admin_error_add(struct admin_error *error, const char *words)
-{
-    error->reason = (struct wire_reason){0};
-    ADMIN_APPEND(error->text, "%s", words);
 }

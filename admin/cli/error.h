@@ -10,13 +10,12 @@
 #ifndef TORC_ADMIN_CLI_ERROR_H
 #define TORC_ADMIN_CLI_ERROR_H
 
-#include "admin/cli/text.h"
-#include "lib/wire/troubles.h"
+#include "admin/cli/command.h"
 
 struct admin_error {            /* All zero: nothing has failed. */
     char text[ADMIN_TEXT_SIZE]; /* For people, without a full stop. */
     unsigned kind;             /* For callers that tell failures apart. The owner names the enum. */
-    struct wire_reason reason; /* The code of the advice that ends the text, if there is one. */
+    struct wire_reason reason; /* The code of the text, if it has one. */
 };
 
 /* Returns false. */
@@ -33,21 +32,22 @@ static inline struct admin_error *admin_if_first(struct admin_error *error)
     return error != NULL && error->text[0] == '\0' ? error : NULL;
 }
 
-/* Takes the text of `cause` after the words `context`, and its code, but not its kind, since that is of another enum.
- * Returns false. */
-bool admin_fail_because(struct admin_error *error, unsigned kind, const char *context,
-                        const struct admin_error *cause);
-#define ADMIN_FAIL_LIKE(error, cause) admin_fail_because(error, 0, "", cause)
-/* Returns the failure whose whole text is that of a code. */
-struct admin_error admin_error_of(enum wire_trouble trouble);
+/* The same three for a failure that `status` may show. They take a row of lib/wire/troubles.def and its arguments. */
+bool admin_fail_because(struct admin_error *error, unsigned kind, struct wire_reason reason);
+#define ADMIN_TROUBLE_WITH(error, kind, ...)                                                       \
+    admin_fail_because(error, kind, WIRE_REASON(__VA_ARGS__))
+#define ADMIN_TROUBLE_INTO(error, ...) ADMIN_TROUBLE_WITH(error, 0, __VA_ARGS__)
+#define ADMIN_TROUBLE_AS(status, ...)  (ADMIN_TROUBLE_INTO(__VA_ARGS__), (status))
 
-/* Ends the text with the advice of a code, and returns false. A program that gets the code words the advice anew,
- * since it may run with other options. */
-bool admin_error_advise(struct admin_error *error, enum wire_trouble trouble);
+struct admin_error admin_error_of(struct wire_reason reason);
 
-/* Returns the text without the advice of its code, for a caller that has better advice. Borrows from the error. */
-struct base_bytes admin_error_detail(const struct admin_error *error);
-/* Appends words. That drops the code, because a program that words its advice anew would lose them. */
-void admin_error_add(struct admin_error *error, const char *words);
+/* Returns the reason of the failure, or all zero if nothing has failed. A text without a code becomes the argument of that row. */
+#define ADMIN_REASON_OR(error, name) admin_error_reason(error, WIRE_REASON(name, (error)->text))
+struct wire_reason admin_error_reason(const struct admin_error *error,
+                                      struct wire_reason otherwise);
+
+/* Takes the text and the code of `cause`, but not its kind, since that is of another enum. Returns false. */
+bool admin_fail_like(struct admin_error *error, unsigned kind, const struct admin_error *cause);
+#define ADMIN_FAIL_LIKE(error, cause) admin_fail_like(error, 0, cause)
 
 #endif /* TORC_ADMIN_CLI_ERROR_H */

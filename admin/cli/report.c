@@ -10,7 +10,6 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/clock.h"
-#include "lib/base/level_refusal.h"
 #include "lib/base/log.h"
 #include "lib/base/log_journal.h"
 #include "lib/base/minmax.h"
@@ -50,10 +49,10 @@ const struct admin_error *admin_said_error(void)
     return &said;
 }
 
-int admin_fail_for(const char *context, const struct admin_error *cause)
+int admin_fail_for(struct wire_reason reason)
 {
-    admin_fail("%s%s", context, cause->text);
-    admin_fail_because(&said, 0 /* kind */, context, cause);
+    admin_fail("%s", admin_worded(reason).text);
+    said.reason = reason;
     return 1;
 }
 
@@ -92,8 +91,7 @@ int admin_level_require(uint32_t level, uint32_t needed, const char *purpose)
 {
     if (level >= needed)
         return 0;
-    return admin_fail("%s%s. Nothing was changed", base_level_refusal(level, needed, purpose).text,
-                      admin_trouble(WIRE_TROUBLE_NEEDS_LEVEL).text);
+    return admin_fail("%s. Nothing was changed", ADMIN_WORDED(NEEDS_LEVEL, level, needed, purpose));
 }
 
 int admin_refuse(const char *format, ...)

@@ -23,8 +23,8 @@ extern const char *admin_program; /* "torc-admin", unless another program sets i
  */
 int admin_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int admin_refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* Fails as admin_fail does, with the text of `cause` after the words `context`. */
-int admin_fail_for(const char *context, const struct admin_error *cause);
+/* Fails as admin_fail does, with the sentence of the reason. */
+int admin_fail_for(struct wire_reason reason);
 /* Prints the same and returns false, for a function that returns whether it has worked. */
 bool admin_fail_false(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Fails in that way with "PATH cannot be VERB" and the text of errno. */

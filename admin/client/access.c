@@ -196,7 +196,7 @@ struct admin_outcome admin_access_send(const struct cluster_map *map, struct adm
     do {
         if (!admin_access_read(map, &record)) {
             outcome = (struct admin_outcome){TORC_TIMEOUT,
-                                             .why = admin_error_of(WIRE_TROUBLE_ACCESS_UNREAD)};
+                                             .why = admin_error_of(WIRE_REASON(ACCESS_UNREAD))};
             break;
         }
         edit.version = record.version;

@@ -44,7 +44,7 @@ const char *admin_access_obstacle(const struct admin_access_node *node, uint64_t
 bool admin_access_await(const struct cluster_map *map, uint64_t version,
                         struct admin_access_survey *ret_survey);
 
-#define ADMIN_ACCESS_UNREAD admin_trouble(WIRE_TROUBLE_ACCESS_UNREAD).text
+#define ADMIN_ACCESS_UNREAD ADMIN_WORDED(ACCESS_UNREAD)
 
 /* Replaces `record` by the newest that a node has. If the map names none, the record stays as it is.
  * Returns false if no node that answers has the map's version, which ADMIN_ACCESS_UNREAD tells people. */

@@ -13,7 +13,7 @@
 
 enum { ADMIN_STATUS_TIMEOUT_MS = 1000 };
 
-#define ADMIN_NO_MORE_ANSWERS admin_trouble(WIRE_TROUBLE_NO_MORE_ANSWERS).text
+#define ADMIN_NO_MORE_ANSWERS ADMIN_WORDED(NO_MORE_ANSWERS)
 
 struct admin_caller;
 

@@ -35,12 +35,11 @@ static struct admin_outcome node_ask(struct admin_caller *caller, const char *ad
     *ret_leader = 0;
     if (outcome.status == TORC_OK) {
         const Torc__Wire__Result *result = admin_caller_result(caller);
-        outcome = (struct admin_outcome){(enum torc_status)result->status, .has_answer = true,
-                                         .why.reason.code = result->trouble_code};
-        const char *text =
-            result->text[0] != '\0' ? result->text : torc_status_text(outcome.status);
-        if (outcome.status != TORC_OK)
-            ADMIN_STORE(outcome.why.text, "%s", admin_worded(text, outcome.why.reason).text);
+        outcome = (struct admin_outcome){(enum torc_status)result->status, .has_answer = true};
+        if (outcome.status != TORC_OK && result->text[0] != '\0')
+            admin_fail_because(&outcome.why, 0 /* kind */, WIRE_REASON_GET(result, text));
+        else if (outcome.status != TORC_OK)
+            ADMIN_FAIL_INTO(&outcome.why, "%s", torc_status_text(outcome.status));
         *ret_leader = result->leader_node;
     }
     return outcome;
@@ -122,7 +121,7 @@ static struct admin_outcome leader_ask(struct admin_caller *caller, const struct
 struct admin_outcome admin_change_send(const struct cluster_map *map, struct admin_change change)
 {
     struct admin_outcome outcome = {TORC_TIMEOUT,
-                                    .why = admin_error_of(WIRE_TROUBLE_NO_MORE_ANSWERS)};
+                                    .why = admin_error_of(WIRE_REASON(NO_MORE_ANSWERS))};
     if (map != NULL) {
         TORC_ASSERT(!admin_is_dry_run); /* Each change of the map comes through here. */
         struct admin_caller *caller = admin_caller_new(&map->cluster);
@@ -135,7 +134,7 @@ struct admin_outcome admin_change_send(const struct cluster_map *map, struct adm
 
 int admin_outcome_check(struct admin_outcome outcome)
 {
-    return outcome.status == TORC_OK ? 0 : admin_fail_for("", &outcome.why);
+    return outcome.status == TORC_OK ? 0 : admin_fail_for(ADMIN_REASON_OR(&outcome.why, QUOTED));
 }
 
 /* ---- Making ---- */

@@ -83,7 +83,7 @@ struct admin_renewal_answer admin_renewal_ask(struct admin_caller *caller, const
                                           .token = said->token,
                                           .birth = said->birth,
                                           .made_ms = said->made_ms};
-    answer.why = admin_worded(result->text, (struct wire_reason){.code = result->trouble_code});
+    answer.why = admin_worded(WIRE_REASON_GET(result, text));
     if (question.wants_map && said->map.len > 0) {
         Torc__Wire__Map *message = torc__wire__map__unpack(NULL, said->map.len, said->map.data);
         answer.map = admin_map_read(message);

@@ -1,7 +1,7 @@
 #include "admin/client/pacing.h"
 
 #include "admin/cli/json.h"
-#include "admin/cli/text.h"
+#include "admin/cli/notes.h"
 #include "admin/client/loops.h"
 #include "admin/client/map.h"
 #include "admin/client/routers.h"
@@ -19,20 +19,16 @@ struct item {
 static json_t *item_json(const struct item *item)
 {
     const struct monitor_pace *pace = &item->pace;
-    struct admin_text text = {""};
-    if (item->router != NULL)
-        admin_text_add(&text, "the router at %s", item->router);
-    else
-        admin_text_add(&text, "node %u", item->node);
-    admin_text_add(&text, " is pacing %s, because ",
-                   monitor_limit_is_loop(pace->limit) ? "clients" : "writes");
-    if (item->idle_cpus > 0)
-        admin_text_add(&text, "its loop is saturated beside %u idle CPU%s", item->idle_cpus,
-                       item->idle_cpus == 1 ? "" : "s");
-    else
-        admin_text_add(&text, "%s", monitor_pace_why(pace, admin_why));
-    const struct admin_text summary = text;
-    admin_text_add(&text, " (");
+    const struct admin_text why =
+        item->idle_cpus > 0
+            ? ADMIN_ROW_TEXT(LOOP_SATURATED, admin_counted(item->idle_cpus, "idle CPU").text)
+            : admin_text("%s", monitor_pace_why(pace, admin_why));
+    const struct admin_text summary = item->router != NULL
+                                          ? ADMIN_ROW_TEXT(ROUTER_PACES, item->router, why.text)
+                                      : monitor_limit_is_loop(pace->limit)
+                                          ? ADMIN_ROW_TEXT(NODE_PACES_CLIENTS, item->node, why.text)
+                                          : ADMIN_ROW_TEXT(NODE_PACES_WRITES, item->node, why.text);
+    struct admin_text text = admin_text("%s (", summary.text);
     if (pace->bytes_per_s > 0)
         admin_text_add(&text, "%s/s, ", admin_bytes(pace->bytes_per_s).text);
     admin_text_add(&text, "for %s): %s", admin_duration(item->for_ms).text, item->remedy.text);

@@ -76,19 +76,15 @@ static void *keep(struct admin_report_memory *memory, const void *value, size_t 
 }
 
 /* Returns the sentence as the caller words it. */
-static const char *worded(struct admin_report_memory *memory, const char *sentence,
-                          struct wire_reason reason)
+static char *worded(struct admin_report_memory *memory, char *sentence, struct wire_reason reason)
 {
-    if (memory->word == NULL || sentence[0] == '\0' || !wire_trouble_has_command(reason.code))
+    if (memory->word == NULL || sentence[0] == '\0' || reason.code == WIRE_TROUBLE_NONE)
         return sentence;
-    const struct admin_text text = memory->word(sentence, reason);
+    const struct admin_text text = memory->word(reason);
     return keep(memory, text.text, strlen(text.text) + 1);
 }
-#define WORDED(field) .field = worded(memory, from->field, WIRE_REASON_OF(from))
-/* For a message that has only the code. */
-#define TROUBLE                                                                                    \
-    SAME(trouble_code),                                                                            \
-        .trouble = worded(memory, from->trouble, (struct wire_reason){.code = from->trouble_code})
+#define WORDED(field) .field = worded(memory, from->field, WIRE_REASON_GET(from, field))
+#define TROUBLE       SAME(trouble_code), WORDED(trouble)
 
 static void *unpack(struct admin_report_memory *memory, const ProtobufCMessageDescriptor *type,
                     const uint8_t *data, size_t size)
@@ -121,7 +117,7 @@ static struct admin_replica_report replica_read(struct admin_report_memory *memo
         SAME(group), SAME(role), SAME(replica), SAME(leader), SAME(serving), SAME(lost),
         SAME(is_new_leader), SAME(decided), SAME(applied), SAME(durable), SAME(floor), SAME(clock),
         SAME(clock_ahead_ms), SAME(state_hash), SAME(settings_version), TROUBLE,
-        SAME(change_obstacle), SAME(contradicted_by), SAME(trouble_since_ms),
+        WORDED(change_obstacle), SAME(contradicted_by), SAME(trouble_since_ms),
         SAME(knows_keys), SAME(knows_bytes), SAME(counting), SAME(count_differs), SAME(commits_long),
         SAME(removes_index), SAME(keys), SAME(bytes), SAME(records_bytes), SAME(journal_bytes),
         SAME(writing_ms), SAME(lock_age_ms), SAME(inflight), SAME(lock_coordinator),
@@ -238,10 +234,12 @@ static const struct admin_router_table *routers_read(struct admin_report_memory 
 static struct admin_tool_report tool_read(struct admin_report_memory *memory,
                                           const Torc__Wire__ToolReport *from)
 {
+    /* A node makes the sentence printable, but relays the arguments as they are. */
+    char *trouble = worded(memory, from->trouble, WIRE_REASON_GET(from, trouble));
     /* clang-format off */
     return (struct admin_tool_report){
         (enum admin_tool)from->kind, (enum admin_promotion)from->promotion, SAME(phase),
-        WORDED(trouble), SAME(age_ms), SAME(interval_ms), SAME(point), SAME(point_ms),
+        .trouble = PRINTABLE(trouble), SAME(age_ms), SAME(interval_ms), SAME(point), SAME(point_ms),
         SAME(oldest_ms), SAME(lag_bytes), SAME(lag_ms), SAME(promotion_wait_ms), SAME(source),
         SAME(verified_age_ms), SAME(damaged_objects), SAME(keep_ms), SAME(vnodes_missing),
         SAME(catches_up), SAME(is_damaged), SAME(is_unreadable),
@@ -315,7 +313,7 @@ struct admin_node_report *admin_report_decode(const struct base_allocator *alloc
     struct admin_node_report *report = KEEP(
         admin_node_report, SAME(id), SAME(node), SAME(incarnation), SAME(map_version),
         SAME(access_stored_version), SAME(uptime_ms), SAME(replace_after_ms), SAME(host),
-        SAME(zone), SAME(advertise), TROUBLE, SAME(no_time), SAME(slow_cause), SAME(initialised),
+        SAME(zone), SAME(advertise), TROUBLE, WORDED(no_time), SAME(slow_cause), SAME(initialised),
         SAME(disk_full), SAME(slow), SAME(stopping), SAME(stop_reserved), SAME(refuses_requesters),
         SAME(refuses_users), SAME(has_unguarded_users), SAME(hold), SAME(requesters),
         SAME(processors), SAME(processors_busy_percent), SAME(disk_ms), SAME(link_ms),

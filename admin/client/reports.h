@@ -164,7 +164,7 @@ struct admin_tool_report { /* ToolReport */
     enum admin_tool kind;
     enum admin_promotion promotion;
     const char *phase, *trouble;
-    struct wire_reason reason; /* The code of `trouble`. Only a sender sets it. */
+    struct wire_reason reason; /* A sender sets this instead of `trouble`. */
     uint64_t age_ms, interval_ms, point, point_ms, oldest_ms, lag_bytes, lag_ms;
     uint64_t promotion_wait_ms, source, verified_age_ms, damaged_objects, keep_ms;
     uint32_t vnodes_missing;
@@ -253,7 +253,7 @@ struct admin_node_report { /* StatusReply */
 };
 
 /* As admin_worded, which a core may not call: it reads the options of the process. */
-typedef struct admin_text admin_wording(const char *sentence, struct wire_reason reason);
+typedef struct admin_text admin_wording(struct wire_reason reason);
 /* Returns NULL if the bytes are no StatusReply. If `word` is NULL, the node's sentences stay as they are. */
 struct admin_node_report *admin_report_decode(const struct base_allocator *allocator,
                                               struct base_bytes bytes, admin_wording *word);

@@ -10,8 +10,7 @@ bool admin_request_report(admin_sender *send, void *context, const struct cluste
     told.kind = (Torc__Wire__ToolReport__Kind)report->kind;
     told.promotion = (Torc__Wire__ToolReport__Promotion)report->promotion;
     told.phase = (char *)report->phase;
-    told.trouble = report->trouble != NULL ? (char *)report->trouble : told.trouble;
-    WIRE_REASON_SET(&told, report->reason);
+    WIRE_REASON_SET(&told, trouble, &report->reason);
     told.interval_ms = report->interval_ms;
     told.point = report->point;
     told.point_ms = report->point_ms;

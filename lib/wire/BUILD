@@ -209,14 +209,17 @@ cc_library(
     deps = ["//lib/base"],
 )
 
-# The codes for what keeps a node or a replica from working.
+# The codes for what keeps a node, a change or a service from working.
 cc_library(
     name = "troubles",
     srcs = ["troubles.c"],
     hdrs = ["troubles.h"],
     copts = TORC_CORE_COPTS,
     textual_hdrs = ["troubles.def"],
-    visibility = [":users"],
+    visibility = [
+        ":users",
+        "//shard/move:__pkg__",
+    ],
     deps = ["//lib/base"],
 )
 

@@ -1,87 +1,178 @@
 #include "lib/wire/troubles.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/minmax.h"
 
-enum { WORDS_SIZE = 96, PIECES_MAX = 5 };
+enum {
+    WORDS_SIZE = 96,
+    DEPTH_MAX = 8,
+    NUMBER_SIZE = 21,
+    RESERVE = 8 * NUMBER_SIZE, /* A long text leaves room for the later arguments of its row. */
+};
 
 static const char *const texts[] = {
-#define COMMAND(words)                          "`torc-admin " words "`"
-#define TROUBLE(name, problem, has_advice, ...) __VA_ARGS__,
+#define TROUBLE(name, ...) wire_row_##name,
 #include "lib/wire/troubles.def"
-#undef COMMAND
-#undef TROUBLE
 };
 
-/* The same rows in pieces: plain text and the words of a command take turns, and NULL ends them. */
-static const char *const pieces[][PIECES_MAX + 1] = {
-#define COMMAND(words)                          , words, ""
-#define TROUBLE(name, problem, has_advice, ...) {__VA_ARGS__, NULL},
+static const char *const rows[] = {
+#define COMMAND(words)                           "{" words "}"
+#define TROUBLE(name, problem, has_advice, text) text,
 #include "lib/wire/troubles.def"
-#undef COMMAND
-#undef TROUBLE
 };
 
-const char *wire_trouble_text(enum wire_trouble trouble)
+const char *wire_trouble_text(enum wire_trouble code)
 {
-    TORC_ASSERT(trouble < WIRE_TROUBLE_COUNT);
-    return texts[trouble];
+    TORC_ASSERT(code < WIRE_TROUBLE_COUNT);
+    return texts[code];
 }
 
-struct wire_sentence wire_sentence_of(enum wire_trouble trouble)
+/* Returns the first character that is in the set, or the end of the text. A core may not call strcspn. */
+static const char *find(const char *text, const char *set)
 {
-    return (struct wire_sentence){wire_trouble_text(trouble), trouble};
+    while (memchr(set, *text, strlen(set) + 1) == NULL)
+        text++;
+    return text;
 }
 
-bool wire_trouble_has_command(uint32_t code)
+bool wire_trouble_has_command(enum wire_trouble code)
 {
-    return code < WIRE_TROUBLE_COUNT && pieces[code][1] != NULL;
+    TORC_ASSERT(code < WIRE_TROUBLE_COUNT);
+    return *find(rows[code], "{") != '\0';
 }
 
-#define APPEND(text, size, ...)                                                                    \
-    (void)snprintf((text) + strlen(text), (size)-strlen(text), __VA_ARGS__)
+/* ---- Wording ---- */
 
-static void subject_fill(const char *pattern, unsigned long long subject, char words[WORDS_SIZE])
+static void append(char *text, size_t size, const char *from, const char *end)
 {
-    words[0] = '\0';
-    for (const char *at = pattern; *at != '\0'; at++) {
-        if (*at == '#')
-            APPEND(words, WORDS_SIZE, "%llu", subject);
-        else if (*at == '@')
-            APPEND(words, WORDS_SIZE, "%016llx", subject);
-        else
-            APPEND(words, WORDS_SIZE, "%c", *at);
-    }
+    const size_t used = strlen(text);
+    (void)snprintf(text + used, size - used, "%.*s", (int)(end - from), from);
 }
 
-struct wire_reason wire_trouble_append_with(char *text, size_t size, enum wire_trouble trouble,
-                                            uint64_t subject, wire_command_writer *write)
+/* Operators paste commands into a shell, so nothing but digits may get into one. *ret_code is the value, up to
+ * WIRE_TROUBLE_COUNT. */
+static bool number_read(const char *digits, char kind, uint32_t *ret_code)
 {
-    TORC_ASSERT(trouble < WIRE_TROUBLE_COUNT);
-    if (trouble == WIRE_TROUBLE_NONE)
-        return (struct wire_reason){0};
-    const struct wire_reason reason = {trouble, (uint32_t)strlen(text), subject};
-    char words[WORDS_SIZE];
-    for (size_t i = 0; pieces[trouble][i] != NULL; i++) {
-        if (i % 2 == 0) {
-            APPEND(text, size, "%s", pieces[trouble][i]);
-        } else {
-            subject_fill(pieces[trouble][i], subject, words);
+    const char *at = digits;
+    for (*ret_code = 0; memchr("0123456789abcdef", *at, kind == 'x' ? 16 : 10) != NULL; at++)
+        *ret_code = (uint32_t)base_min(*ret_code * 10 + (uint32_t)(*at - '0'), WIRE_TROUBLE_COUNT);
+    return *at == '\0' && at > digits && at - digits < NUMBER_SIZE;
+}
+
+bool wire_reason_word(const struct wire_reason *reason, wire_command_writer *write, char *text,
+                      size_t size)
+{
+    const char *outer[DEPTH_MAX], *next = reason->arguments, *end = next + reason->size;
+    size_t depth = 0, command_at = 0;
+    text[0] = '\0';
+    for (const char *at = rows[reason->code];;) {
+        const char *mark = find(at, "%{}");
+        append(text, size, at, mark);
+        at = mark + 1;
+        if (*mark == '\0') {
+            if (depth == 0)
+                return next == end;
+            at = outer[--depth];
+        } else if (*mark == '{') {
+            command_at = strlen(text);
+        } else if (*mark == '}') {
+            char words[WORDS_SIZE];
+            (void)snprintf(words, sizeof(words), "%s", text + command_at);
+            text[command_at] = '\0';
             write(text, size, words);
+        } else {
+            const char *kind = find(at, "uxsp"), *zero = memchr(next, '\0', (size_t)(end - next));
+            uint32_t code = 0;
+            at = kind + 1;
+            if (zero == NULL || (*kind != 's' && !number_read(next, *kind, &code)) ||
+                (*kind == 'p' && (code == WIRE_TROUBLE_COUNT || depth == DEPTH_MAX)))
+                return false;
+            if (*kind == 'p') {
+                outer[depth++] = at;
+                at = rows[code];
+            } else {
+                append(text, size, next, zero);
+            }
+            next = zero + 1;
         }
     }
-    return reason;
 }
 
 static void write_plainly(char *text, size_t size, const char *words)
 {
-    APPEND(text, size, "`torc-admin %s`", words);
+    const size_t used = strlen(text);
+    (void)snprintf(text + used, size - used, "`torc-admin %s`", words);
 }
 
-struct wire_reason wire_trouble_append(char *text, size_t size, enum wire_trouble trouble,
-                                       uint64_t subject)
+/* ---- Encoding and decoding ---- */
+
+static void text_put(struct wire_reason *reason, const char *text, size_t reserve)
 {
-    return wire_trouble_append_with(text, size, trouble, subject, write_plainly);
+    const size_t room = sizeof(reason->arguments) - reason->size;
+    TORC_ASSERT(room > 0);
+    const size_t size = base_min(strlen(text), room - base_min(room, reserve + 1));
+    memcpy(reason->arguments + reason->size, text, size);
+    reason->size += (uint32_t)size + 1;
+}
+
+static void number_put(struct wire_reason *reason, char kind, uint64_t number)
+{
+    char digits[NUMBER_SIZE];
+    (void)snprintf(digits, sizeof(digits), kind == 'x' ? "%016" PRIx64 : "%" PRIu64, number);
+    text_put(reason, digits, 0 /* reserve */);
+}
+
+static void cause_put(struct wire_reason *reason, const struct wire_reason *cause)
+{
+    const bool keeps_code = cause->code != WIRE_TROUBLE_NONE &&
+                            reason->size + cause->size + RESERVE < sizeof(reason->arguments);
+    number_put(reason, 'u', keeps_code ? cause->code : WIRE_TROUBLE_QUOTED);
+    if (!keeps_code) {
+        text_put(reason, cause->text, RESERVE);
+        return;
+    }
+    memcpy(reason->arguments + reason->size, cause->arguments, cause->size);
+    reason->size += cause->size;
+}
+
+struct wire_reason wire_reason_of(enum wire_trouble code, const char *format, ...)
+{
+    TORC_ASSERT(code < WIRE_TROUBLE_COUNT);
+    struct wire_reason reason = {.code = code};
+    va_list arguments;
+    va_start(arguments, format);
+    for (const char *at = find(format, "%"); *at != '\0'; at = find(at, "%")) {
+        at = find(at, "uxsp");
+        if (*at == 's')
+            text_put(&reason, va_arg(arguments, const char *), RESERVE);
+        else if (*at == 'p')
+            cause_put(&reason, va_arg(arguments, const void *));
+        else
+            number_put(&reason, *at,
+                       at[-1] == 'l' ? va_arg(arguments, uint64_t) : va_arg(arguments, unsigned));
+    }
+    va_end(arguments);
+    (void)wire_reason_word(&reason, write_plainly, reason.text, sizeof(reason.text));
+    return reason;
+}
+
+struct wire_reason wire_reason_read(const char *sentence, uint32_t code,
+                                    struct base_bytes arguments)
+{
+    struct wire_reason reason = {};
+    if (code != WIRE_TROUBLE_NONE && code < WIRE_TROUBLE_COUNT &&
+        arguments.size <= sizeof(reason.arguments)) {
+        reason = (struct wire_reason){.code = code, .size = (uint32_t)arguments.size};
+        if (arguments.size > 0)
+            memcpy(reason.arguments, arguments.data, arguments.size);
+        if (wire_reason_word(&reason, write_plainly, reason.text, sizeof(reason.text)))
+            return reason;
+    }
+    reason = (struct wire_reason){};
+    (void)snprintf(reason.text, sizeof(reason.text), "%s", sentence);
+    return reason;
 }

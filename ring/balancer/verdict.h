@@ -54,9 +54,6 @@ struct balancer_verdict { /* A figure that the state does not use is 0. */
 
 const char *balancer_state_name(enum balancer_state state);
 
-enum { BALANCER_TEXT_SIZE = 448 };
-/* Writes one sentence with the figures, without a capital or a full stop, and returns its code. */
-struct wire_reason balancer_format_verdict(const struct balancer_verdict *verdict,
-                                           char text[BALANCER_TEXT_SIZE]);
+struct wire_reason balancer_verdict_reason(const struct balancer_verdict *verdict);
 
 #endif /* TORC_RING_BALANCER_VERDICT_H */

@@ -14,20 +14,6 @@ void order_plan_clear(struct order_plan *plan)
     memset(plan, 0, sizeof(*plan));
 }
 
-static enum torc_status advise(struct order_plan *plan, const char *advice)
-{
-    size_t size = strlen(plan->refusal);
-    snprintf(plan->refusal + size, sizeof(plan->refusal) - size, ". %s", advice);
-    return TORC_CONDITION;
-}
-
-enum torc_status order_plan_advise(struct order_plan *plan, enum wire_trouble trouble,
-                                   uint32_t subject)
-{
-    plan->reason = wire_trouble_append(plan->refusal, sizeof(plan->refusal), trouble, subject);
-    return TORC_CONDITION;
-}
-
 /* Shards that change their members stay as they are, and so do those of drained nodes, which repairs move. */
 static void balance_replicas(const struct order_facts *facts, uint64_t work_max,
                              struct order_plan *plan)
@@ -62,7 +48,7 @@ static enum torc_status plan_data(const struct order_facts *facts, struct order_
         return status;
     if (cluster_map_is_loading(facts->map) &&
         (plan->vnodes.is_due || plan->shards_then != plan->shards_now))
-        return ORDER_REFUSE_FOR(plan, cluster_loading_trouble(facts->map), 0, "");
+        return ORDER_REFUSE_LOADING(plan, facts->map);
     for (uint32_t i = 0; i < plan->removed_count; i++)
         cluster_map_remove_group(&plan->later, plan->removed[i]);
     return has_one_step ? TORC_OK : order_plan_replicas(facts, plan);
@@ -75,8 +61,8 @@ enum torc_status order_plan_make(const struct order_facts *facts, struct order_p
     order_plan_clear(plan);
     order_plan_nodes(facts, plan);
     if (!cluster_order_has_one_step(facts->order) &&
-        !order_guard_count(&plan->later, plan->refusal))
-        return order_plan_advise(plan, WIRE_TROUBLE_TOO_FEW_NODES, 0);
+        !order_guard_count(&plan->later, &plan->refusal))
+        return ORDER_REFUSE(plan, TORC_CONDITION, TOO_FEW_NODES, WIRE_CAUSE(plan->refusal));
     return plan_data(facts, plan);
 }
 
@@ -165,30 +151,26 @@ enum torc_status order_plan_preview(const struct order_facts *facts, struct orde
     if (cluster_order_has_one_step(facts->order))
         return order_plan_make(facts, plan);
     if (facts->map->node_count + facts->newcomer_count > CLUSTER_MAP_NODES_MAX)
-        return ORDER_REFUSE_FOR(
-            plan, WIRE_TROUBLE_TOO_MANY_NODES, 0,
-            "a cluster has at most %d nodes, and this one has room for %u more, "
-            "not for %u",
-            CLUSTER_MAP_NODES_MAX, CLUSTER_MAP_NODES_MAX - facts->map->node_count,
-            facts->newcomer_count);
+        return ORDER_REFUSE(plan, TORC_CONDITION, TOO_MANY_NODES, CLUSTER_MAP_NODES_MAX,
+                            CLUSTER_MAP_NODES_MAX - facts->map->node_count, facts->newcomer_count);
     for (uint32_t i = 0; i < facts->newcomer_count; i++) {
         if (cluster_map_had_node(facts->map, facts->newcomers[i].id))
-            return ORDER_REFUSE(plan, TORC_CONDITION, "node %u was added or removed meanwhile",
-                                facts->newcomers[i].id);
+            return ORDER_REFUSE(plan, TORC_CONDITION, NODES_CHANGED, facts->newcomers[i].id);
     }
     order_plan_nodes(facts, plan);
-    if (!order_guard_count(&plan->later, plan->refusal))
-        return advise(plan, facts->newcomer_count > 0 ? "Name more nodes" : "Name fewer nodes");
-    if (!facts->may_crowd && !order_guard_spread(facts->map, &plan->later, plan->refusal))
-        return order_plan_advise(
-            plan,
-            kind == CLUSTER_ORDER_GROW ? WIRE_TROUBLE_GROW_CROWDS : WIRE_TROUBLE_SHRINK_CROWDS, 0);
+    if (!order_guard_count(&plan->later, &plan->refusal))
+        return facts->newcomer_count > 0
+                   ? ORDER_REFUSE(plan, TORC_CONDITION, NAME_MORE_NODES, WIRE_CAUSE(plan->refusal))
+                   : ORDER_REFUSE(plan, TORC_CONDITION, NAME_FEWER_NODES,
+                                  WIRE_CAUSE(plan->refusal));
+    if (!facts->may_crowd && !order_guard_spread(facts->map, &plan->later, &plan->refusal))
+        return kind == CLUSTER_ORDER_GROW
+                   ? ORDER_REFUSE(plan, TORC_CONDITION, GROW_CROWDS, WIRE_CAUSE(plan->refusal))
+                   : ORDER_REFUSE(plan, TORC_CONDITION, SHRINK_CROWDS, WIRE_CAUSE(plan->refusal));
     if (kind == CLUSTER_ORDER_SHRINK && facts->order->state == CLUSTER_ORDER_RUNNING &&
         facts->order->shards > plan->shards_now)
-        return ORDER_REFUSE(plan, TORC_INVALID,
-                            "--shards is %u, and the cluster has only %u; it must be the number of "
-                            "the shards that stay",
-                            facts->order->shards, plan->shards_now);
+        return ORDER_REFUSE(plan, TORC_INVALID, SHARDS_ABOVE_PRESENT, facts->order->shards,
+                            plan->shards_now);
     enum torc_status status = plan_data(facts, plan);
     plan->is_needless = status == TORC_OK && is_needless(facts, plan);
     return status;

@@ -59,8 +59,7 @@ struct order_plan { /* About 650 KiB. Start with all zero. */
     bool all_can_lead;
     /* Only from order_plan_preview: the cluster is as the order wants it, and the plan is ordinary balancing. */
     bool is_needless;
-    char refusal[ORDER_TEXT_SIZE];
-    struct wire_reason reason; /* The code of `refusal`. */
+    struct wire_reason refusal;
 };
 
 /* Replaces the plan. After a failure, `refusal` says what is wrong and what helps.

@@ -4,21 +4,12 @@
 #ifndef TORC_RING_ORDER_PLAN_INT_H
 #define TORC_RING_ORDER_PLAN_INT_H
 
-#include <stdio.h>
-
 #include "ring/order/plan.h"
 
-/* Writes the refusal, and gives the status. */
-#define ORDER_REFUSE(plan, status, ...)                                                            \
-    (snprintf((plan)->refusal, sizeof((plan)->refusal), __VA_ARGS__),                              \
-     (plan)->reason = (struct wire_reason){0}, (status))
-/* Writes a refusal that ends with the text of a code, and gives TORC_CONDITION. */
-#define ORDER_REFUSE_FOR(plan, trouble, subject, ...)                                              \
-    (snprintf((plan)->refusal, sizeof((plan)->refusal), __VA_ARGS__),                              \
-     order_plan_advise(plan, trouble, subject))
-/* Continues the refusal in that way. */
-enum torc_status order_plan_advise(struct order_plan *plan, enum wire_trouble trouble,
-                                   uint32_t subject);
+/* Stores the row of troubles.def with its arguments as the refusal, and gives the status. */
+#define ORDER_REFUSE(plan, status, ...) ((plan)->refusal = WIRE_REASON(__VA_ARGS__), (status))
+#define ORDER_REFUSE_LOADING(plan, map)                                                            \
+    ((plan)->refusal = wire_reason_of(cluster_loading_trouble(map), ""), TORC_CONDITION)
 
 /* plan_nodes.c: makes `later`, with the nodes that join or leave, and without replicas on their way. */
 void order_plan_nodes(const struct order_facts *facts, struct order_plan *plan);

@@ -167,13 +167,8 @@ static enum torc_status check_leavers(const struct work *work)
         if (node == 0 || cluster_order_role(work->facts->order, node) == CLUSTER_ROLE_DEAD)
             continue;
         if (plan->replicas.lacks_room)
-            return ORDER_REFUSE(
-                plan, TORC_CONDITION,
-                "the replica of shard %u cannot leave node %u: the other nodes have too little "
-                "room on their disks. Make room, or name fewer nodes",
-                group->id, node);
-        return ORDER_REFUSE_FOR(plan, WIRE_TROUBLE_NEEDED_NODE_DOWN, 0,
-                                "the replica of shard %u cannot leave node %u", group->id, node);
+            return ORDER_REFUSE(plan, TORC_CONDITION, NO_ROOM_FOR_REPLICA, group->id, node);
+        return ORDER_REFUSE(plan, TORC_CONDITION, NEEDED_NODE_DOWN, group->id, node);
     }
     return TORC_OK;
 }
@@ -201,10 +196,8 @@ static enum torc_status check_room(const struct work *work)
     }
     for (uint32_t at = 0; at < map->node_count; at++) {
         if (arriving[at] > 0 && !cluster_disks_have_room(&disks, at, 0))
-            return ORDER_REFUSE(work->plan, TORC_CONDITION,
-                                "node %u has too little room on its disk: it would get %s, has %s "
-                                "free, and must keep a reserve. Make room, or name fewer nodes",
-                                map->nodes[at].id, base_format_bytes(arriving[at], bytes),
+            return ORDER_REFUSE(work->plan, TORC_CONDITION, NO_ROOM_ON_NODE, map->nodes[at].id,
+                                base_format_bytes(arriving[at], bytes),
                                 base_format_bytes(work->plan->disks[at].free, room));
     }
     return TORC_OK;

@@ -103,21 +103,10 @@ static enum torc_status refuse_shard(const struct cluster_order *order, uint32_t
         usable +=
             map->nodes[at].state == CLUSTER_NODE_ACTIVE && plan->liveness[at] == CLUSTER_ALIVE;
     if (order->kind != CLUSTER_ORDER_ADD_SHARDS)
-        return ORDER_REFUSE(
-            plan, TORC_CONDITION,
-            "too few nodes on different hosts or in different zones have room on their disks "
-            "for a new shard. With --shards %u the command moves only what is there to the new "
-            "nodes, which makes room; then run it again without",
-            plan->shards_now);
+        return ORDER_REFUSE(plan, TORC_CONDITION, NO_ROOM_FOR_SHARD, plan->shards_now);
     if (usable < size)
-        return ORDER_REFUSE(plan, TORC_CONDITION,
-                            "%u replicas need %u nodes, and fewer can take one. Start or repair "
-                            "the other nodes, or give a lower number with --replicas",
-                            size, size);
-    return ORDER_REFUSE(plan, TORC_CONDITION,
-                        "the nodes that can take a replica, and have room for a share of the data, "
-                        "are too few, on too few hosts or in too few zones. Start or repair the "
-                        "other nodes, make room, or add --force");
+        return ORDER_REFUSE(plan, TORC_CONDITION, REPLICAS_LACK_NODES, size, size);
+    return ORDER_REFUSE(plan, TORC_CONDITION, NO_PLACE_FOR_SHARD);
 }
 
 static enum torc_status add_shards(const struct cluster_order *order,
@@ -167,15 +156,9 @@ static enum torc_status remove_named(const struct cluster_order *order, struct o
             wanted += map->targets[v] == id;
         }
         if (wanted > 0)
-            return ORDER_REFUSE_FOR(
-                plan, WIRE_TROUBLE_SHARD_HAS_VNODES, id,
-                "shard %u is not removed: it owns %u vnodes, and %u are to be there", id, owned,
-                wanted);
+            return ORDER_REFUSE(plan, TORC_CONDITION, SHARD_HAS_VNODES, id, owned, wanted, id);
         if (owned > 0)
-            return ORDER_REFUSE_FOR(plan, WIRE_TROUBLE_VNODES_LEAVING, 0,
-                                    "shard %u is not removed: vnodes are still moving away from "
-                                    "it, %u of them have not left",
-                                    id, owned);
+            return ORDER_REFUSE(plan, TORC_CONDITION, VNODES_LEAVING, id, owned);
         plan->removed[plan->removed_count++] = id;
         plan->shards_then--;
     }
@@ -198,16 +181,12 @@ static enum torc_status choose_number(const struct order_facts *facts, struct or
     if (cluster_order_has_one_step(order) && !adds)
         return TORC_OK;
     if (adds && wanted > most && wanted > now)
-        return ORDER_REFUSE(plan, TORC_CONDITION, "this cluster can have at most %u shards", most);
+        return ORDER_REFUSE(plan, TORC_CONDITION, TOO_MANY_SHARDS, most);
     if (wanted > most && wanted > now)
-        return ORDER_REFUSE(plan, TORC_INVALID, "--shards is %u; this cluster can have at most %u",
-                            wanted, most);
+        return ORDER_REFUSE(plan, TORC_INVALID, SHARDS_ABOVE_LIMIT, wanted, most);
     /* Once the nodes have joined, the further shards may be those of a later command. */
     if (grows && wanted != 0 && wanted < now && facts->newcomer_count > 0)
-        return ORDER_REFUSE(plan, TORC_INVALID,
-                            "--shards is %u, and the cluster has %u already; it must be the number "
-                            "of all shards, with the new ones",
-                            wanted, now);
+        return ORDER_REFUSE(plan, TORC_INVALID, SHARDS_BELOW_PRESENT, wanted, now);
     if (wanted == 0 && grows)
         wanted = order_choose_more_shards(now, active_nodes(map), most);
     if (wanted == 0 && shrinks && !cluster_map_is_loading(map))

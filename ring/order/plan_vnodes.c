@@ -27,7 +27,6 @@ struct work {
     bool is_target[CLUSTER_GROUPS_MAX];
     uint64_t before[CLUSTER_GROUPS_MAX], after[CLUSTER_GROUPS_MAX];
     uint64_t rooms[CLUSTER_MAP_NODES_MAX];
-    char flaw[ORDER_TEXT_SIZE];
 };
 
 static uint64_t amount_of(const struct work *work, enum cluster_measure by, uint32_t vnode)
@@ -121,9 +120,9 @@ static void read_rooms(struct work *work)
     }
 }
 
-/* ---- The planners. Each returns NULL, or why it has no plan. ---- */
+/* ---- The planners. Each returns all zero, or why it has no plan. ---- */
 
-static struct wire_sentence spread_by_number(struct work *work)
+static struct wire_reason spread_by_number(struct work *work)
 {
     struct cluster_map *map = work->map;
     struct ring_group_weight groups[CLUSTER_GROUPS_MAX];
@@ -141,19 +140,19 @@ static struct wire_sentence spread_by_number(struct work *work)
     for (uint32_t v = 0; v < work->vnode_count; v++)
         places[v] = (struct ring_vnode_place){map->owners[v], map->targets[v]};
     struct ring_flaw flaw;
-    struct wire_sentence why = {0};
+    char text[WIRE_SENTENCE_SIZE];
+    struct wire_reason why = {0};
     if (ring_plan_rebalance(map->allocator, groups, request.group_count, places, work->vnode_count,
                             map->targets) != TORC_OK)
-        why = request.group_count == 0 ? wire_sentence_of(WIRE_TROUBLE_NO_WEIGHT)
-                                       : WIRE_PLAIN("the cluster has more shards than vnodes");
+        why = request.group_count == 0 ? WIRE_REASON(NO_WEIGHT) : WIRE_REASON(TOO_FEW_VNODES);
     else if (!ring_plan_right(map->allocator, &request, map->targets, &flaw))
-        why.text = ring_format_flaw(&flaw, work->flaw, sizeof(work->flaw));
+        why = WIRE_REASON(PLAN_WRONG, ring_format_flaw(&flaw, text, sizeof(text)));
     base_free(map->allocator, places, work->vnode_count * sizeof(*places));
     return why;
 }
 
-static struct wire_sentence balance(struct work *work, enum cluster_measure by,
-                                    struct ring_balance_vnode *vnodes)
+static struct wire_reason balance(struct work *work, enum cluster_measure by,
+                                  struct ring_balance_vnode *vnodes)
 {
     struct cluster_map *map = work->map;
     struct ring_balance_result *result = &work->plan->vnodes.balance;
@@ -173,10 +172,11 @@ static struct wire_sentence balance(struct work *work, enum cluster_measure by,
                                            .steps_max = STEPS_MAX};
     order_tolerance_of_vnodes(&request, span_ms);
     if (ring_balance(map->allocator, &request, map->targets, result) != TORC_OK)
-        return wire_sentence_of(WIRE_TROUBLE_NO_WEIGHT);
+        return WIRE_REASON(NO_WEIGHT);
     if (result->stranded > 0)
-        return wire_sentence_of(WIRE_TROUBLE_NO_ROOM_TO_EMPTY);
-    return WIRE_PLAIN(ring_balance_flaw(map->allocator, &request, map->targets, result));
+        return WIRE_REASON(NO_ROOM_TO_EMPTY);
+    const char *flaw = ring_balance_flaw(map->allocator, &request, map->targets, result);
+    return flaw == NULL ? WIRE_REASON(NONE) : WIRE_REASON(PLAN_WRONG, flaw);
 }
 
 /* Pretends that the vnodes have reached their targets. One that the next plan moves again is still copied only once. */
@@ -231,7 +231,7 @@ static void try_fresh_plan(struct work *work, struct ring_balance_vnode *vnodes)
     if (!any_moves || first.changes == 0)
         return;
     uint32_t *first_targets = memcpy(base_alloc(map->allocator, size), map->targets, size);
-    if (balance(work, work->facts->order->by, vnodes).text != NULL ||
+    if (balance(work, work->facts->order->by, vnodes).code != WIRE_TROUBLE_NONE ||
         moving_bytes(work, vnodes) >= first_bytes / 4 * 3) {
         memcpy(map->targets, first_targets, size);
         work->plan->vnodes.balance = first;
@@ -239,7 +239,7 @@ static void try_fresh_plan(struct work *work, struct ring_balance_vnode *vnodes)
     base_free(map->allocator, first_targets, size);
 }
 
-static struct wire_sentence spread_by_amount(struct work *work)
+static struct wire_reason spread_by_amount(struct work *work)
 {
     const struct cluster_map *map = work->map;
     enum cluster_measure by = work->facts->order->by;
@@ -252,14 +252,14 @@ static struct wire_sentence spread_by_amount(struct work *work)
     read_rooms(work);
     /* By load alone, a new shard may get a few busy vnodes and hardly any data. A rebalance promises the fewest moves. */
     if (by == CLUSTER_BY_LOAD && work->has_empty_shard && !work->rebalances &&
-        balance(work, CLUSTER_BY_SIZE, vnodes).text == NULL)
+        balance(work, CLUSTER_BY_SIZE, vnodes).code == WIRE_TROUBLE_NONE)
         take_as_moved(work, vnodes);
-    const struct wire_sentence flaw = balance(work, by, vnodes);
-    if (flaw.text == NULL && work->rebalances)
+    const struct wire_reason flaw = balance(work, by, vnodes);
+    if (flaw.code == WIRE_TROUBLE_NONE && work->rebalances)
         try_fresh_plan(work, vnodes);
     base_free(map->allocator, vnodes, work->vnode_count * sizeof(*vnodes));
-    if (flaw.text == NULL && starves_new_shard(work))
-        return wire_sentence_of(WIRE_TROUBLE_NO_ROOM_TO_FILL);
+    if (flaw.code == WIRE_TROUBLE_NONE && starves_new_shard(work))
+        return WIRE_REASON(NO_ROOM_TO_FILL);
     return flaw;
 }
 
@@ -333,7 +333,7 @@ static bool has_reason(const struct work *work)
 enum torc_status order_plan_vnodes(const struct order_facts *facts, struct order_plan *plan)
 {
     struct work *work = base_alloc_zero(facts->map->allocator, sizeof(*work));
-    struct wire_sentence flaw = {0};
+    struct wire_reason flaw = {0};
     work->facts = facts;
     work->plan = plan;
     work->map = &plan->later;
@@ -343,20 +343,16 @@ enum torc_status order_plan_vnodes(const struct order_facts *facts, struct order
     if (has_reason(work)) {
         flaw =
             facts->order->by == CLUSTER_BY_VNODES ? spread_by_number(work) : spread_by_amount(work);
-        if (flaw.text == NULL)
+        if (flaw.code == WIRE_TROUBLE_NONE)
             sum_up(work);
         plan->vnodes.changes_choice = changes_choice(work);
         plan->vnodes.is_due = plan->vnodes.changes_choice || plan->vnodes.decision.count > 0;
     }
     if (!plan->vnodes.is_due)
         plan->vnodes = (struct order_vnodes){.balance = plan->vnodes.balance};
-    const enum torc_status status =
-        flaw.text == NULL
-            ? TORC_OK
-            : ORDER_REFUSE(plan,
-                           flaw.code == WIRE_TROUBLE_NO_WEIGHT ? TORC_INVALID : TORC_CONDITION,
-                           "%s", flaw.text);
-    plan->reason.code = flaw.code;
     base_free(facts->map->allocator, work, sizeof(*work));
-    return status;
+    if (flaw.code == WIRE_TROUBLE_NONE)
+        return TORC_OK;
+    plan->refusal = flaw;
+    return flaw.code == WIRE_TROUBLE_NO_WEIGHT ? TORC_INVALID : TORC_CONDITION;
 }

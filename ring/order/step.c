@@ -131,11 +131,11 @@ static enum torc_status remove_shards(const struct order_facts *facts,
     bool is_target[CLUSTER_GROUPS_MAX] = {false};
     order_plan_nodes(facts, plan);
     const bool has_one_step = cluster_order_has_one_step(facts->order);
-    if ((!has_one_step && !order_guard_count(&plan->later, plan->refusal)) ||
+    if ((!has_one_step && !order_guard_count(&plan->later, &plan->refusal)) ||
         order_plan_shards(facts, plan) != TORC_OK)
         return TORC_CONDITION;
     if (plan->removed_count > 0 && cluster_map_is_loading(facts->map))
-        return ORDER_REFUSE_FOR(plan, cluster_loading_trouble(facts->map), 0, "");
+        return ORDER_REFUSE_LOADING(plan, facts->map);
     order_mark_targets(facts->map, is_target);
     for (uint32_t i = 0; i < plan->removed_count; i++) {
         /* The map would refuse to remove such a shard, and the order would never end. */
@@ -339,7 +339,7 @@ struct order_changes *order_step(const struct order_facts *facts, struct order_v
     TORC_ASSERT(cluster_order_is_under_way(facts->order));
     TORC_ASSERT(facts->newcomer_count == 0);
     order_find_wait(facts, ret_verdict);
-    order_verdict_describe(ret_verdict);
+    ret_verdict->reason = order_verdict_reason(ret_verdict);
     if (ret_verdict->wait != ORDER_WAIT_NONE)
         return NULL;
     struct order_changes *changes = changes_new(facts);
@@ -348,8 +348,7 @@ struct order_changes *order_step(const struct order_facts *facts, struct order_v
         return changes;
     }
     ret_verdict->wait = ORDER_WAIT_NO_PLAN;
-    memcpy(ret_verdict->text, changes->plan.refusal, sizeof(ret_verdict->text));
-    ret_verdict->reason = changes->plan.reason;
+    ret_verdict->reason = changes->plan.refusal;
     order_changes_free(changes);
     return NULL;
 }

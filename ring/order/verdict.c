@@ -1,7 +1,5 @@
 #include "ring/order/verdict.h"
 
-#include <stdio.h>
-
 #include "lib/base/assert.h"
 #include "lib/base/units.h"
 
@@ -26,62 +24,41 @@ bool order_wait_blocks(enum order_wait wait)
     return waits[wait].blocks;
 }
 
-void order_verdict_describe(struct order_verdict *verdict)
+struct wire_reason order_verdict_reason(const struct order_verdict *verdict)
 {
-    const size_t size = sizeof(verdict->text);
-    char *text = verdict->text, count[BASE_UNITS_SIZE];
-    uint32_t id = verdict->subject;
-    enum wire_trouble trouble = WIRE_TROUBLE_NONE;
+    char count[BASE_UNITS_SIZE];
+    const uint32_t id = verdict->subject;
+    base_format_count(verdict->count, count);
     switch (verdict->wait) {
     case ORDER_WAIT_NONE:
-        snprintf(text, size, "the next step begins");
-        break;
+        return WIRE_REASON(STEP_BEGINS);
     case ORDER_WAIT_VNODES:
+        return WIRE_REASON(LEFT_TO_MOVE, count, verdict->count == 1 ? "vnode" : "vnodes");
     case ORDER_WAIT_REPLICAS:
-        snprintf(text, size, "%s %s%s left to move", base_format_count(verdict->count, count),
-                 verdict->wait == ORDER_WAIT_VNODES ? "vnode" : "replica",
-                 verdict->count == 1 ? "" : "s");
-        break;
+        return WIRE_REASON(LEFT_TO_MOVE, count, verdict->count == 1 ? "replica" : "replicas");
     case ORDER_WAIT_LEADERS:
-        snprintf(text, size, "the nodes hand shards over");
-        break;
+        return WIRE_REASON(HANDING_OVER);
     case ORDER_WAIT_NEW_SHARD:
-        snprintf(text, size, "the nodes of shard %u are starting it", id);
-        break;
+        return WIRE_REASON(SHARD_STARTS, id);
     case ORDER_WAIT_OLD_SHARD:
-        snprintf(text, size, "shard %u finishes its transactions and deletes its old copies%s", id,
-                 verdict->has_history ? ", or waits for the recorder" : "");
-        break;
+        return verdict->has_history ? WIRE_REASON(SHARD_AWAITS_RECORDER, id)
+                                    : WIRE_REASON(SHARD_CLOSES, id);
     case ORDER_WAIT_REPORT:
-        snprintf(text, size, "shard %u has not reported its size and load yet", id);
-        break;
+        return WIRE_REASON(SHARD_UNREPORTED, id);
     case ORDER_WAIT_NODE:
-        snprintf(text, size, "node %u does not answer", id);
-        trouble = WIRE_TROUBLE_NODE_DOWN;
-        break;
+        return WIRE_REASON(NODE_DOWN, id, id, id);
     case ORDER_WAIT_ROOM:
-        snprintf(text, size, "node %u is to get data, and its disk is full. Make room on it", id);
-        break;
+        return WIRE_REASON(NODE_FULL, id);
     case ORDER_WAIT_MAJORITY:
-        snprintf(text, size, "shard %u has no majority", id);
-        trouble = WIRE_TROUBLE_NO_MAJORITY;
-        break;
+        return WIRE_REASON(NO_MAJORITY, id);
     case ORDER_WAIT_SUCCESSOR:
-        snprintf(text, size,
-                 "no node can take a replica of node %u: too few on other hosts or in other zones "
-                 "answer and have room",
-                 id);
-        trouble = WIRE_TROUBLE_NO_SUCCESSOR;
-        break;
+        return WIRE_REASON(NO_SUCCESSOR, id, id);
     case ORDER_WAIT_PAUSED:
-        snprintf(text, size, "moves are paused");
-        trouble = WIRE_TROUBLE_MOVES_PAUSED;
-        break;
+        return WIRE_REASON(MOVES_PAUSED);
     case ORDER_WAIT_RECOVERY:
-        snprintf(text, size, "a recovery from a lost majority has not ended");
-        break;
+        return WIRE_REASON(AWAITS_RECOVERY);
     case ORDER_WAIT_NO_PLAN:
-        return;
+        break;
     }
-    verdict->reason = wire_trouble_append(text, size, trouble, id);
+    return verdict->reason;
 }

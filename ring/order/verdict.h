@@ -7,8 +7,6 @@
 #include "lib/wire/troubles.h"
 #include "ring/cluster/order.h"
 
-enum { ORDER_TEXT_SIZE = 512 };
-
 /* Each wait has a name for JSON and logs, and says whether it may need an operator. */
 #define ORDER_WAIT_LIST(X)                                                                         \
     X(NONE, "none", false)           /* The step has changes to make. */                           \
@@ -24,7 +22,7 @@ enum { ORDER_TEXT_SIZE = 512 };
     X(SUCCESSOR, "successor", true)  /* No node can take a replica of node `subject`. */           \
     X(PAUSED, "paused", true)                                                                      \
     X(RECOVERY, "recovery", true)                                                                  \
-    X(NO_PLAN, "no_plan", true) /* The text is the plan's refusal. */
+    X(NO_PLAN, "no_plan", true) /* The reason is the plan's refusal. */
 
 enum order_wait {
 #define ORDER_WAIT_ENUM(name, text, blocks) ORDER_WAIT_##name,
@@ -39,13 +37,12 @@ struct order_verdict {
     bool has_history;     /* A shard that closes then waits for the recorder. */
     uint64_t bytes_left;  /* In this step and the later ones. A copy counts until it has ended. */
     uint64_t vnode_bytes; /* The part of it that is in moving vnodes. */
-    char text[ORDER_TEXT_SIZE]; /* For people, without a capital or a full stop. */
-    struct wire_reason reason;  /* The code of `text`. */
+    struct wire_reason reason;
 };
 
 const char *order_wait_name(enum order_wait wait);
 bool order_wait_blocks(enum order_wait wait);
-/* Writes the text that belongs to the other fields. It keeps the text of ORDER_WAIT_NO_PLAN. */
-void order_verdict_describe(struct order_verdict *verdict);
+/* Returns the reason that belongs to the other fields. For ORDER_WAIT_NO_PLAN, that is the stored one. */
+struct wire_reason order_verdict_reason(const struct order_verdict *verdict);
 
 #endif /* TORC_RING_ORDER_VERDICT_H */

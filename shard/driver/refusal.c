@@ -33,7 +33,6 @@
 enum {
     REFUSAL_ARGUMENTS_SIZE = 128 << 10,
     REFUSAL_ARGUMENTS_MAX = 256,
-    REFUSAL_TROUBLE_SIZE = STORE_DAMAGE_TEXT_SIZE + 4096 + 512,
     REFUSAL_LOOK_MS = 100,
     REFUSAL_QUEUE_MAX = 1024,
     REFUSAL_MESSAGE_SIZE_MAX = 64 << 20, /* Requests up to this size are read and refused. */
@@ -43,7 +42,7 @@ enum {
 struct refusal {
     const struct shard_driver_config *config;
     struct store_superblock *superblock;
-    const char *trouble;
+    struct wire_reason trouble;
     struct store_renewal *renewal; /* The map that was given up; NULL: the state is damaged. */
     bool ended;                    /* `init` has decided: the node itself starts next. */
     struct net *net;
@@ -96,9 +95,7 @@ static void answer_status(struct refusal *refusal, uint64_t route,
     reply.level_max = TORC_LEVEL_MAX;
     reply.level = refusal->superblock->feature_level;
     reply.initialised = 1; /* The node has a map, but that is in the state, which is not opened. */
-    reply.trouble = (char *)(uintptr_t)refusal->trouble;
-    reply.trouble_code =
-        refusal->renewal != NULL ? WIRE_TROUBLE_RETIRED : WIRE_TROUBLE_STATE_DAMAGED;
+    WIRE_REASON_SET(&reply, trouble, &refusal->trouble);
     answer(refusal, route, WIRE_TYPE_STATUS, &reply.base);
 }
 
@@ -156,7 +153,7 @@ static void answer_recover(struct refusal *refusal, uint64_t route,
     Torc__Wire__RecoverReply reply = TORC__WIRE__RECOVER_REPLY__INIT;
     reply.id = request->id;
     reply.status = refusal->renewal == NULL ? TORC_DAMAGED : TORC_CONDITION;
-    reply.text = (char *)(uintptr_t)refusal->trouble;
+    reply.text = (char *)(uintptr_t)refusal->trouble.text;
     answer(refusal, route, WIRE_TYPE_RECOVER_REPLY, &reply.base);
 }
 
@@ -211,33 +208,22 @@ static enum torc_status renewal_step(struct refusal *refusal, const Torc__Wire__
     return TORC_OK;
 }
 
-static struct wire_sentence renewal_sentence(enum torc_status status)
-{
-    switch (status) {
-    case TORC_OK:
-        return WIRE_PLAIN("");
-    case TORC_IO:
-        return WIRE_PLAIN("it cannot delete the file " STORE_RENEWAL_FILE
-                          " in its data directory: see that "
-                          "this directory can be written to, then run `init` again");
-    default:
-        return wire_sentence_of(WIRE_TROUBLE_OTHER_INIT);
-    }
-}
-
 static void answer_init(struct refusal *refusal, uint64_t route, const Torc__Wire__Init *init)
 {
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
     Torc__Wire__Renewal renewal = TORC__WIRE__RENEWAL__INIT;
+    struct wire_reason why;
     result.status = refusal->renewal == NULL ? TORC_DAMAGED : TORC_EXISTS;
-    result.text = (char *)(uintptr_t)refusal->trouble;
+    result.text = (char *)(uintptr_t)refusal->trouble.text;
     if (refusal->renewal != NULL && init->renewal != NULL) {
         enum torc_status status = renewal_step(refusal, init->renewal);
         if (refusal->ended)
             return;
         result.status = (uint32_t)status;
-        result.text = (char *)(uintptr_t)renewal_sentence(status).text;
-        result.trouble_code = renewal_sentence(status).code;
+        why = status == TORC_IO   ? WIRE_REASON(NOTE_STAYS, STORE_RENEWAL_FILE)
+              : status == TORC_OK ? WIRE_REASON(NONE)
+                                  : WIRE_REASON(OTHER_INIT);
+        WIRE_REASON_SET(&result, text, &why);
         renewal.state = TORC__WIRE__RENEWAL_STATE__RETIRED;
         renewal.token = refusal->renewal->token;
         renewal.birth = refusal->renewal->birth;
@@ -371,7 +357,7 @@ static void serve(struct refusal *refusal)
         uv_timer_start(&refusal->look, on_look, REFUSAL_LOOK_MS, REFUSAL_LOOK_MS);
     signal_open(refusal, &refusal->terminate, SIGTERM);
     signal_open(refusal, &refusal->interrupt, SIGINT);
-    shard_driver_refuse(refusal->config, refusal->trouble);
+    shard_driver_refuse(refusal->config, refusal->trouble.text);
     base_log(BASE_LOG_INFO, "started", "node=%u incarnation=%u listen=%s state=refused",
              refusal->superblock->node, refusal->superblock->incarnation,
              net_address(refusal->net));
@@ -431,30 +417,18 @@ bool shard_refusal_is_due(const struct shard_driver_config *config)
     return true;
 }
 
-static void trouble_write(const struct shard_driver_config *config, bool is_retired,
-                          const struct shard_rebuild *rebuild, char trouble[REFUSAL_TROUBLE_SIZE])
+static struct wire_reason damage_of(const struct shard_driver_config *config, bool is_rebuilt)
 {
     char note[STORE_DAMAGE_TEXT_SIZE] = "";
-    if (is_retired) {
-        snprintf(trouble, REFUSAL_TROUBLE_SIZE, "%s", wire_trouble_text(WIRE_TROUBLE_RETIRED));
-        return;
-    }
     /* If the note was deleted just now, the text ends early. The next start opens the state. */
     (void)store_damage_read(config->dir, note);
-    snprintf(trouble, REFUSAL_TROUBLE_SIZE,
-             "%s; %sput back the file that is named here, then delete %s/" STORE_DAMAGE_FILE
-             " and start the node again (see docs/run/repair.md): %s",
-             wire_trouble_text(WIRE_TROUBLE_STATE_DAMAGED),
-             rebuild == NULL ? ""
-                             : "it is rebuilt by itself once each of its shards has a majority "
-                               "without it; if a shard has none, ",
-             config->dir, note);
+    return is_rebuilt ? WIRE_REASON(STATE_AWAITS_REBUILD, config->dir, STORE_DAMAGE_FILE, note)
+                      : WIRE_REASON(STATE_DAMAGED, config->dir, STORE_DAMAGE_FILE, note);
 }
 
 int shard_refusal_run(const struct shard_driver_config *config)
 {
     char text[STORE_DIRECTORY_TEXT_SIZE], note[STORE_DAMAGE_TEXT_SIZE];
-    char trouble[REFUSAL_TROUBLE_SIZE];
     struct store_renewal renewal = {0};
     const struct store_directory_expectation expectation = shard_rebuild_expectation(config);
     struct store_directory *directory;
@@ -466,11 +440,11 @@ int shard_refusal_run(const struct shard_driver_config *config)
     bool is_retired = !store_damage_read(config->dir, note) &&
                       store_renewal_read(config->dir, &renewal) == TORC_OK;
     struct shard_rebuild *rebuild = is_retired ? NULL : shard_rebuild_new(config, directory);
-    trouble_write(config, is_retired, rebuild, trouble);
     struct refusal refusal = {.config = config,
                               .rebuild = rebuild,
                               .superblock = store_directory_superblock(directory),
-                              .trouble = trouble,
+                              .trouble = is_retired ? WIRE_REASON(RETIRED)
+                                                    : damage_of(config, rebuild != NULL),
                               .renewal = is_retired ? &renewal : NULL,
                               .arena = wire_arena_new(base_allocator_system(), REFUSAL_ARENA_SIZE),
                               .started_ms = base_clock_ms(CLOCK_BOOTTIME)};

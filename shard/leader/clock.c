@@ -1,7 +1,5 @@
 #include "shard/leader/clock.h"
 
-#include <stdio.h>
-
 #include "lib/base/assert.h"
 #include "lib/base/hlc.h"
 #include "lib/base/mutant.h"
@@ -318,35 +316,21 @@ bool shard_clocks_lack_time(const struct shard_clocks *clocks, uint64_t now_ms)
            clock_peers_dispute(clocks, now_ms);
 }
 
-void shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms,
-                          char ret_text[WIRE_NO_TIME_TEXT_SIZE])
+struct wire_reason shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms)
 {
     struct shard_clock_sample heard[SHARD_CLOCK_NODES_MAX];
-    ret_text[0] = '\0';
     if (!shard_clocks_lack_time(clocks, now_ms))
-        return;
+        return (struct wire_reason){};
     uint32_t count = find_recent(clocks, now_ms, heard);
-    if (count == 0 || !is_searching(clocks)) {
-        snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
-                 "no other machine confirms the node's time; set the wrong clock right, or start "
-                 "the nodes that are down");
-        return;
-    }
+    if (count == 0 || !is_searching(clocks))
+        return WIRE_REASON(TIME_UNCONFIRMED);
     int64_t ahead_ms = heard[count - 1].offset_ms - heard[0].offset_ms;
     if (count == 1)
-        snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
-                 "node %u hears no other node, so it cannot check its clock; start another node",
-                 (unsigned)heard[0].node);
-    else if (ahead_ms <= SHARD_CLOCK_ERROR_MS || count > 2)
-        snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
-                 "nodes %u and %u have not compared their clocks yet; try again",
-                 (unsigned)heard[0].node, (unsigned)heard[count - 1].node);
-    else
-        snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
-                 "the clock of node %u is %lld s behind that of node %u, and no third clock says "
-                 "which is right; set the wrong clock right, or start a third node",
-                 (unsigned)heard[0].node, (long long)((ahead_ms + 500) / 1000),
-                 (unsigned)heard[1].node);
+        return WIRE_REASON(CLOCK_ALONE, heard[0].node);
+    if (ahead_ms <= SHARD_CLOCK_ERROR_MS || count > 2)
+        return WIRE_REASON(CLOCKS_UNCOMPARED, heard[0].node, heard[count - 1].node);
+    return WIRE_REASON(CLOCKS_DISAGREE, heard[0].node, (uint64_t)(ahead_ms + 500) / 1000,
+                       heard[1].node);
 }
 
 uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms)

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "lib/wire/op.h"
+#include "lib/wire/troubles.h"
 
 struct cluster_map;
 
@@ -136,9 +137,8 @@ bool shard_clocks_lack_time(const struct shard_clocks *clocks, uint64_t now_ms);
 bool shard_clocks_is_cut_off(const struct shard_clocks *clocks, uint64_t now_ms);
 /* The same, as soon as the pulses of all other machines are overdue. */
 bool shard_clocks_may_be_cut_off(const struct shard_clocks *clocks, uint64_t now_ms);
-/* Writes why the node lacks the time and what helps, for clients and operators. Empty: it does not. */
-void shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms,
-                          char ret_text[WIRE_NO_TIME_TEXT_SIZE]);
+/* Returns why the node lacks the time and what helps, for clients and operators. All zero: it does not. */
+struct wire_reason shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms);
 
 /* Returns the time for stamps: the nodes' time. While the node lacks it, a time that has passed even if
  * one clock is wrong. 0: there is none. */

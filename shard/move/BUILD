@@ -70,6 +70,7 @@ cc_library(
     deps = [
         ":pace",
         "//lib/base",
+        "//lib/wire:troubles",
     ],
 )
 

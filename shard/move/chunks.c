@@ -121,7 +121,7 @@ static bool was_sent_early(const struct move_mover *mover, const struct mover_co
 void mover_rows_begin(struct move_mover *mover, struct mover_copy *copy)
 {
     copy->stage = MOVER_COPY;
-    copy->obstacle = NULL;
+    copy->obstacle = WIRE_TROUBLE_NONE;
     copy->next_number = 1;
     copy->changes = move_changes_new(mover->allocator, mover->config.changes_bytes_max);
     copy->scan = mover->group.scan(mover->group.context, copy->vnode);

@@ -49,7 +49,7 @@ static void compare_end(struct move_mover *mover, struct mover_copy *copy)
 {
     copy->stage = MOVER_END;
     copy->answer = MOVE_ANSWER_ACTIVATED;
-    copy->obstacle = NULL;
+    copy->obstacle = WIRE_TROUBLE_NONE;
     mover_wake(mover, 0);
 }
 
@@ -58,9 +58,7 @@ static void end_uncompared(struct move_mover *mover, struct mover_copy *copy,
                            const struct move_turn *turn)
 {
     if (turn->paused) {
-        copy->obstacle =
-            "the shard that has it now cannot tell what arrived there. While moves are "
-            "paused, the old copy is kept";
+        copy->obstacle = WIRE_TROUBLE_COPY_UNCOMPARED;
         return;
     }
     mover->history->counters.uncompared++;
@@ -79,8 +77,7 @@ static void compare(struct move_mover *mover, struct mover_copy *copy,
     mover->history->counters.differing++;
     copy->differs = mover->has_differed = true;
     copy->pause_seen = turn->paused;
-    copy->obstacle = "rows were lost or changed on the way: the old copy is kept, moves are "
-                     "paused, and docs/run/repair.md says what to do";
+    copy->obstacle = WIRE_TROUBLE_COPY_DIFFERS;
 }
 
 bool move_mover_wants_pause(const struct move_mover *mover)

@@ -311,7 +311,7 @@ static void measure_outages(struct move_mover *mover, uint64_t now_ms)
 static bool copies_go_on(const struct move_mover *mover)
 {
     const struct mover_copy *copy = mover_copies_at_work(mover);
-    while (copy != NULL && (copy->stage > MOVER_FINISH || copy->obstacle != NULL))
+    while (copy != NULL && (copy->stage > MOVER_FINISH || copy->obstacle != WIRE_TROUBLE_NONE))
         copy = copy->next;
     return copy != NULL || mover->takes != NULL;
 }

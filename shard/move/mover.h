@@ -31,6 +31,7 @@
 #include "lib/base/deadline.h"
 #include "lib/base/counters.h"
 #include "lib/base/status.h"
+#include "lib/wire/troubles.h"
 #include "shard/move/entry.h"
 #include "shard/move/message.h"
 #include "shard/move/outage.h"
@@ -252,7 +253,7 @@ struct move_status {
     uint64_t since_ms;              /* Time when the copy began. 0: unknown here. */
     bool is_locked;                 /* The move waits for a transaction. */
     bool differs; /* The new copy differs from the rows here, which are kept (see `paused`). */
-    const char *obstacle; /* Why the move does not go on, for people, or NULL. */
+    enum wire_trouble obstacle; /* Why the move does not go on. */
 };
 struct move_cursor { /* All zero at first. It is valid until the mover changes. */
     bool begun;

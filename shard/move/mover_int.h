@@ -39,7 +39,7 @@ struct mover_copy {
     uint64_t since_ms;
     uint64_t sent_bytes, sent_rows;
     uint64_t snapshot_keys, snapshot_bytes; /* The keys and values that were read so far. */
-    const char *obstacle;                   /* Why the copy does not go on, for people, or NULL. */
+    enum wire_trouble obstacle;             /* Why the copy does not go on. */
     uint32_t repeats;     /* How often it was sent again since the destination's last answer. */
     bool meets_full_disk; /* The destination has refused the offer for that reason. */
 
@@ -223,7 +223,8 @@ void mover_source_answered(struct move_mover *mover, const struct move_message *
 void mover_source_turn(struct move_mover *mover, const struct move_turn *turn);
 void mover_source_fini(struct move_mover *mover);
 /* Returns why a copy does not end, for people, or NULL. */
-const char *mover_source_obstacle(const struct move_mover *mover, const struct mover_copy *copy);
+enum wire_trouble mover_source_obstacle(const struct move_mover *mover,
+                                        const struct mover_copy *copy);
 
 /* copies.c */
 struct mover_copy *mover_copy_add(struct move_mover *mover, uint32_t vnode, uint32_t to,

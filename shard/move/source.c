@@ -27,7 +27,7 @@ static_assert((int)MOVE_PACE_ROW_COST == (int)MOVE_ROW_HEAD_SIZE,
 /* ---- Copies ---- */
 
 static void copy_fail(struct move_mover *mover, struct mover_copy *copy, uint64_t now_ms,
-                      const char *obstacle)
+                      enum wire_trouble obstacle)
 {
     mover_copy_clear(mover, copy);
     copy->stage = MOVER_PAUSE;
@@ -54,7 +54,7 @@ static bool has_room(const struct move_mover *mover)
             continue;
         count += !arrived || !mover->postpones;
         active += !arrived && copy->stage != MOVER_FINISH &&
-                  (copy->stage != MOVER_OFFER || copy->obstacle == NULL);
+                  (copy->stage != MOVER_OFFER || copy->obstacle == WIRE_TROUBLE_NONE);
     }
     uint32_t divisor = mover->pace.narrows ? MOVE_PACE_COPIES_DIVISOR : 1;
     return count < MOVE_OFFERS_MAX && active * divisor < mover->config.copies_max;
@@ -205,7 +205,8 @@ static void offer(struct move_mover *mover, struct mover_copy *copy, const struc
     uint8_t bytes[256];
     /* No other vnode would fare better at a stalled group, and new offers would use up the pace. */
     bool stays = mover_is_stalled(copy) && !turn->paused;
-    if (copy->obstacle != NULL && !stays && turn->now_ms - copy->since_ms > SOURCE_OFFER_MS) {
+    if (copy->obstacle != WIRE_TROUBLE_NONE && !stays &&
+        turn->now_ms - copy->since_ms > SOURCE_OFFER_MS) {
         mover_copy_end(mover, copy);
         return;
     }
@@ -248,18 +249,18 @@ static bool must_hold_writes(const struct move_mover *mover, const struct mover_
             move_changes_count(copy->changes) > copy->keys_allowed);
 }
 
-const char *mover_source_obstacle(const struct move_mover *mover, const struct mover_copy *copy)
+enum wire_trouble mover_source_obstacle(const struct move_mover *mover,
+                                        const struct mover_copy *copy)
 {
     /* A copy that waits for the shared window has sent nothing that could go unanswered. */
     bool waits = copy->scan != NULL && mover_stalls_include(mover, copy->to) &&
                  !snapshot_has_window(mover, copy);
-    if ((mover_is_stalled(copy) || waits) && copy->obstacle == NULL)
-        return "the leader of the shard that is to get it does not answer";
+    if ((mover_is_stalled(copy) || waits) && copy->obstacle == WIRE_TROUBLE_NONE)
+        return WIRE_TROUBLE_SINK_DOWN;
     if (copy->stage != MOVER_COPY || copy->is_locked)
         return copy->obstacle;
     if (copy->has_held_writes && !is_nearly_done(mover, copy))
-        return "clients write to it faster than it is copied, so its shard slows writes down until "
-               "the copy has caught up";
+        return WIRE_TROUBLE_VNODE_OUTRUNS;
     return copy->obstacle;
 }
 
@@ -366,8 +367,8 @@ static bool copy_rows(struct move_mover *mover, struct mover_copy *copy,
         status = round_chunks(mover, copy);
     if (status != TORC_OK && status != TORC_IO) {
         copy_fail(mover, copy, turn->now_ms,
-                  status == TORC_TOO_LARGE ? "a value is larger than an entry of the log"
-                                           : "its rows are damaged");
+                  status == TORC_TOO_LARGE ? WIRE_TROUBLE_VALUE_TOO_LARGE
+                                           : WIRE_TROUBLE_VNODE_DAMAGED);
         return false;
     }
     if (copy->scan != NULL && !move_pace_allows(&mover->pace))
@@ -381,7 +382,7 @@ static void copy_turn(struct move_mover *mover, struct mover_copy *copy,
 {
     if (copy->overflowed) {
         mover->history->counters.overflows++;
-        copy_fail(mover, copy, turn->now_ms, "more keys are written than can be remembered");
+        copy_fail(mover, copy, turn->now_ms, WIRE_TROUBLE_VNODE_OVERFLOWS);
         return;
     }
     if (!copy_rows(mover, copy, turn))
@@ -426,11 +427,11 @@ static void finish_begin(struct move_mover *mover, struct mover_copy *copy, uint
 {
     mover_copy_clear(mover, copy);
     copy->stage = MOVER_FINISH;
-    copy->obstacle = NULL;
+    copy->obstacle = WIRE_TROUBLE_NONE;
     copy->next_number = 0;
     copy->resend_at_ms = 0;
     if (!mover_chunks_finish(mover, copy))
-        copy_fail(mover, copy, now_ms, "its rows do not decode");
+        copy_fail(mover, copy, now_ms, WIRE_TROUBLE_VNODE_UNREADABLE);
 }
 
 /* ---- What becomes of it ---- */
@@ -502,23 +503,22 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
         mover->begins_no_more = true;
 }
 
-/* Returns the reason, for people, why the destination does not take a vnode. */
-static const char *obstacle_there(enum move_obstacle obstacle)
+/* Returns why the destination does not take a vnode. */
+static enum wire_trouble obstacle_there(enum move_obstacle obstacle)
 {
     switch (obstacle) {
     case MOVE_OBSTACLE_NONE:
         break;
     case MOVE_OBSTACLE_DISK_FULL:
-        return "a disk of the shard that is to get it is nearly full";
+        return WIRE_TROUBLE_SINK_FULL;
     case MOVE_OBSTACLE_LEAVING:
-        return "the shard that is to get it still deletes its rows of an earlier stay";
+        return WIRE_TROUBLE_SINK_DELETES;
     case MOVE_OBSTACLE_BUSY:
-        return "the shard that is to get it takes other vnodes first";
+        return WIRE_TROUBLE_SINK_BUSY;
     case MOVE_OBSTACLE_CLOCK:
-        return "the clock of the shard that is to get it is ahead, and would expire its keys early "
-               "(docs/run/repair.md#a-shard-that-is-ahead)";
+        return WIRE_TROUBLE_SINK_AHEAD;
     }
-    return NULL;
+    return WIRE_TROUBLE_NONE;
 }
 
 static void taking_heard(struct move_mover *mover, struct mover_copy *copy,
@@ -589,11 +589,9 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
                      const struct move_turn *turn)
 {
     if (copy->failed && copy->stage < MOVER_SEAL)
-        copy_fail(mover, copy, turn->now_ms, "the shard that is to get it refused it");
+        copy_fail(mover, copy, turn->now_ms, WIRE_TROUBLE_SINK_REFUSED);
     if (turn->clock_is_ahead && (copy->stage == MOVER_OFFER || copy->stage == MOVER_COPY))
-        copy_fail(mover, copy, turn->now_ms,
-                  "the clock of its shard is ahead, and would expire keys of the other shard early "
-                  "(docs/run/repair.md#a-shard-that-is-ahead)");
+        copy_fail(mover, copy, turn->now_ms, WIRE_TROUBLE_SOURCE_AHEAD);
     if (copy->stage == MOVER_OFFER && copy->accepted && mover_stalls_grant_snapshot(mover))
         mover_rows_begin(mover, copy);
     /* The copy's snapshot keeps deleted rows on the disks, and the destination may wait for that very space. */

@@ -284,7 +284,8 @@ void shard_node_processors(struct shard_node *node, struct move_processors proce
 
 const char *shard_node_no_time(const struct shard_node *node)
 {
-    return shard_clocks_is_cut_off(&node->core.clocks, node->core.now_ms) ? "" : node->core.no_time;
+    return shard_clocks_is_cut_off(&node->core.clocks, node->core.now_ms) ? ""
+                                                                          : node->core.no_time.text;
 }
 
 void shard_node_clock_stood(struct shard_node *node, uint64_t missed_ms, uint64_t now_ms)

@@ -99,7 +99,7 @@ static int describe_cancel(struct admin_resize *run, const char *title)
         admin_resize_show(run);
     else
         fprintf(out, "WARNING: the cancel may have to wait: %s.\n",
-                admin_worded(run->plan.refusal, run->plan.reason).text);
+                admin_worded(run->plan.refusal).text);
     return 0;
 }
 

@@ -87,9 +87,9 @@ static int refuse_silent(const struct admin_view *view, uint32_t node)
 static int refuse_plan(const struct admin_resize *run)
 {
     if (!run->dead)
-        return admin_fail("%s", admin_worded(run->plan.refusal, run->plan.reason).text);
+        return admin_fail("%s", admin_worded(run->plan.refusal).text);
     return admin_fail("%s. %s puts a new machine in the place of a dead one",
-                      admin_worded(run->plan.refusal, run->plan.reason).text,
+                      admin_worded(run->plan.refusal).text,
                       ADMIN_COMMAND("replace %s --with MACHINE", run->command.arguments[0]));
 }
 
@@ -112,7 +112,7 @@ static int make_plan(struct admin_resize *run, struct cluster_order *ret_wish)
         if (status == TORC_OK && (silent == 0 || run->plan.is_needless || is_repair(run)))
             return 0;
         if (status == TORC_INVALID)
-            return admin_refuse("%s", admin_worded(run->plan.refusal, run->plan.reason).text);
+            return admin_refuse("%s", admin_worded(run->plan.refusal).text);
         if (silent != 0)
             admin_wait_say(&wait, "waiting for node %u, which does not answer", silent);
         if (silent == 0 || !admin_wait_next(&wait))
@@ -247,10 +247,8 @@ int admin_resize_plan_step(struct admin_resize *run)
         return 1;
     const enum torc_status status = order_plan_preview(admin_resize_facts(run), &run->plan);
     if (status == TORC_INVALID)
-        return admin_refuse("%s", admin_worded(run->plan.refusal, run->plan.reason).text);
-    return status == TORC_OK
-               ? 0
-               : admin_fail("%s", admin_worded(run->plan.refusal, run->plan.reason).text);
+        return admin_refuse("%s", admin_worded(run->plan.refusal).text);
+    return status == TORC_OK ? 0 : admin_fail("%s", admin_worded(run->plan.refusal).text);
 }
 
 int admin_resize_give_step(struct admin_resize *run)

@@ -55,7 +55,7 @@ static int add(struct admin_resize *run)
 {
     const struct admin_discovery *discovery = &run->joiners.discovery;
     struct cluster_map later;
-    char text[ORDER_TEXT_SIZE];
+    struct wire_reason why;
     int code = admin_resize_find_machines(run);
     if (code != 0)
         return code;
@@ -64,7 +64,7 @@ static int add(struct admin_resize *run)
         if (!cluster_map_had_node(&later, discovery->found[i].node.id))
             cluster_map_add_node(&later, &discovery->found[i].node);
     }
-    code = stays_empty || !order_guard_count(&later, text) ? join(run, &later)
+    code = stays_empty || !order_guard_count(&later, &why) ? join(run, &later)
                                                            : admin_resize_give_found(run);
     cluster_map_fini(&later);
     return code;

@@ -31,15 +31,16 @@ void admin_guard_map_without(const struct cluster_map *map, uint32_t leaver,
 int admin_guard_count(const struct cluster_map *map, uint32_t leaver)
 {
     struct cluster_map later;
+    struct wire_reason why;
     admin_guard_map_without(map, leaver, &later);
-    bool passes = !cluster_map_has_replicas_on(map, leaver) || order_guard_count(&later, admin_why),
+    bool passes = !cluster_map_has_replicas_on(map, leaver) || order_guard_count(&later, &why),
          has_drained = false;
     cluster_map_fini(&later);
     if (passes)
         return 0;
     for (uint32_t at = 0; at < map->node_count; at++)
         has_drained |= map->nodes[at].id != leaver && map->nodes[at].state == CLUSTER_NODE_DRAINING;
-    return admin_fail("%s, so nothing was changed. First add one with %s%s, or use %s", admin_why,
+    return admin_fail("%s, so nothing was changed. First add one with %s%s, or use %s", why.text,
                       ADMIN_COMMAND("node add ADDRESS"),
                       has_drained ? admin_text(", or keep a drained one with %s",
                                                ADMIN_COMMAND("node drain ID --cancel"))

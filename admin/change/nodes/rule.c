@@ -27,15 +27,15 @@ static void copy_without_zones(const struct cluster_map *map, struct cluster_map
 /* The guard names one risk, and that of zones first. An operator who may accept the risks must learn of hosts too. */
 void admin_rule_warn(const struct cluster_map *map, const struct cluster_map *later)
 {
-    struct admin_text first;
+    struct wire_reason first, second;
     struct cluster_map before, after;
-    if (order_guard_spread(map, later, first.text))
+    if (order_guard_spread(map, later, &first))
         return;
     admin_harm(ADMIN_ENDS_PROTECTION, "%s.", first.text);
     copy_without_zones(map, &before);
     copy_without_zones(later, &after);
-    if (!order_guard_spread(&before, &after, admin_why) && strcmp(first.text, admin_why) != 0)
-        admin_harm(ADMIN_ENDS_PROTECTION, "%s.", admin_why);
+    if (!order_guard_spread(&before, &after, &second) && second.code != first.code)
+        admin_harm(ADMIN_ENDS_PROTECTION, "%s.", second.text);
     cluster_map_fini(&before);
     cluster_map_fini(&after);
 }

@@ -161,17 +161,14 @@ static void leader_note(struct admin_instant *instant, const struct cluster_map_
     /* A leader with a hole from before its sums would pass every check of its own. */
     uint32_t differing = admin_cut_survey_differing(&instant->survey, group);
     if (leader == NULL || peer_of(instant, leader->node) == NULL) {
-        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
-                        "shard %u has no leader", group->id);
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                           CUT_NO_LEADER, group->id);
     } else if (differing != 0) {
-        struct admin_error *first = admin_if_first(&instant->result.failure);
-        admin_fail_with(first, ADMIN_CUT_FAILED,
-                        "shard %u has other rows on node %u than on its leader", group->id,
-                        differing);
-        admin_error_advise(first, WIRE_TROUBLE_VERIFY_SHOWS);
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                           CUT_ROWS_DIFFER, group->id, differing);
     } else if (leader->commits_long && instant->wish.yields) {
-        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_LONG_COMMIT,
-                        "node %u is committing a long transaction", leader->node);
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_LONG_COMMIT,
+                           CUT_LONG_COMMIT, leader->node);
     } else {
         result->lacks_sums |= leader->is_counting;
         result->shards[result->shard_count] = group->id;
@@ -185,8 +182,8 @@ static void leaders_note(struct admin_instant *instant)
     struct admin_cut_result *result = &instant->result;
     admin_cut_survey_sort(&instant->survey);
     if (instant->newest_version == 0)
-        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
-                        "no node answers: all are down or cut off, or refuse this key");
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                           CUT_NO_NODES);
     instant->next_group = instant->map.next_group;
     result->lacks_sums = false;
     for (uint32_t g = 1; g < instant->map.group_count; g++)
@@ -200,8 +197,8 @@ static void leaders_check(struct admin_instant *instant)
     struct admin_cut_result *result = &instant->result;
     admin_cut_survey_sort(&instant->survey);
     if (instant->map.next_group != instant->next_group)
-        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
-                        "a shard was added");
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                           CUT_NEW_SHARD);
     for (size_t i = 0; i < result->shard_count; i++) {
         const struct admin_seen_replica *leader =
             admin_cut_survey_leader(&instant->survey, result->shards[i]);
@@ -210,8 +207,8 @@ static void leaders_check(struct admin_instant *instant)
             admin_cut_survey_confirms(&instant->survey, leader))
             result->clocks[i] = (struct admin_shard_clock){leader->clock, leader->clock_ahead_ms};
         else
-            admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
-                            "shard %u has changed its leader", result->shards[i]);
+            ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                               CUT_NEW_LEADER, result->shards[i]);
     }
 }
 
@@ -259,14 +256,14 @@ static void round_end(struct admin_instant *instant, uint64_t now_us)
     const struct peer *late = awaited(instant);
     enum round round = instant->round;
     if (late != NULL && round == HOLD)
-        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_LAPSED,
-                        "node %u does not answer within %u ms", late->node, instant->wish.hold_ms);
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_LAPSED,
+                           CUT_NODE_LATE, late->node, instant->wish.hold_ms);
     else if (late != NULL && round == DRAIN)
-        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
-                        "node %u does not answer, or waits for the end of a round", late->node);
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                           CUT_NODE_BUSY, late->node);
     else if (late != NULL && !asks_status(round) && round != END)
-        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
-                        "node %u does not answer", late->node);
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                           CUT_NODE_DOWN, late->node);
     if (instant->held_at_us != BASE_NEVER &&
         (round == END || (round == RELEASE && !has_failed(instant)))) {
         instant->result.span_us = now_us - instant->held_at_us;
@@ -335,9 +332,8 @@ static void map_take(struct admin_instant *instant, struct peer *peer,
     if (cluster_map_read(reply->map, &instant->map) == TORC_OK)
         peers_follow_map(instant, old_count);
     else
-        admin_fail_with(
-            admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
-            "the cluster's map cannot be read; use the torc-admin of the nodes' version");
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_FAILED,
+                           CUT_MAP_UNREADABLE);
 }
 
 /* A node refuses a RELEASE if its hold has ended by itself. */
@@ -355,11 +351,11 @@ static void step_take(struct admin_instant *instant, struct peer *peer,
     if (instant->round == RELEASE && told_us > instant->told_us)
         instant->told_us = told_us;
     if (result->status != TORC_OK && instant->round != END)
-        admin_fail_with(admin_if_first(&instant->result.failure),
-                        result->status == TORC_BUSY ? ADMIN_CUT_LONG_COMMIT
-                        : instant->round == RELEASE ? ADMIN_CUT_LAPSED
-                                                    : ADMIN_CUT_FAILED,
-                        "node %u %s", peer->node, result->text);
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure),
+                           result->status == TORC_BUSY ? ADMIN_CUT_LONG_COMMIT
+                           : instant->round == RELEASE ? ADMIN_CUT_LAPSED
+                                                       : ADMIN_CUT_FAILED,
+                           CUT_NODE_REFUSES, peer->node, WIRE_CAUSE(WIRE_REASON_GET(result, text)));
 }
 
 void admin_instant_receive(struct admin_instant *instant, const struct wire_envelope *envelope,
@@ -376,8 +372,8 @@ void admin_instant_receive(struct admin_instant *instant, const struct wire_enve
         step_take(instant, peer, body, envelope->payload, now_us);
     } else if (envelope->type == WIRE_TYPE_DENIED && peer->is_asked) {
         peer->is_asked = false;
-        admin_fail_with(admin_if_first(&instant->result.failure), ADMIN_CUT_DENIED, "%s",
-                        admin_answer_of(envelope, body).text);
+        ADMIN_TROUBLE_WITH(admin_if_first(&instant->result.failure), ADMIN_CUT_DENIED, QUOTED,
+                           admin_answer_of(envelope, body).text);
     }
     advance(instant, now_us);
 }

@@ -50,10 +50,8 @@ void cut_reader_turn_to(struct cut_reader *reader, uint64_t cut, uint32_t node)
 
 enum admin_step cut_reader_reject(struct cut_reader *reader)
 {
-    return ADMIN_FAIL_AS(
-        ADMIN_FAILED, admin_if_first(reader->failure),
-        "an answer of node %u cannot be read; use the torc-admin of the nodes' version",
-        reader->node);
+    return ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(reader->failure), CUT_ANSWER_UNREADABLE,
+                            reader->node);
 }
 
 /* ---- Asking ---- */
@@ -148,8 +146,8 @@ static enum admin_step answer_await(struct cut_reader *reader)
     if (reader->send_at_us == 0) /* The question may have waited for a slow archive. */
         reader->heard_us = client->now_us;
     if (client->now_us - reader->heard_us >= reader->patience_us)
-        return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(reader->failure),
-                             "node %u does not answer", reader->node);
+        return ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(reader->failure), CUT_NODE_DOWN,
+                                reader->node);
     if (client->now_us >= reader->send_at_us) {
         bool is_sent = question_send(reader);
         reader->send_at_us = client->now_us + (is_sent ? reader->resend_us : UNCONNECTED_US);
@@ -207,7 +205,8 @@ bool cut_readers_receive(struct cut_client *client, const struct wire_envelope *
     if (result->status == TORC_OK && !answer_take(reader, envelope->payload))
         (void)cut_reader_reject(reader);
     else if (result->status != TORC_OK && result->status != TORC_BUSY)
-        ADMIN_FAIL_INTO(admin_if_first(reader->failure), "node %u %s", reader->node, result->text);
+        ADMIN_TROUBLE_INTO(admin_if_first(reader->failure), CUT_NODE_REFUSES, reader->node,
+                           WIRE_CAUSE(WIRE_REASON_GET(result, text)));
     return true;
 }
 

@@ -131,10 +131,8 @@ static enum admin_step part_continue(struct cut_scan *scan, struct admin_error *
             return ADMIN_DONE;
         part_begin(scan, CUT_KEYS);
     } else if (scan->awaits_rows) {
-        struct admin_error *first = admin_if_first(mismatch);
-        ADMIN_FAIL_INTO(first, "the rows of shard %u on node %u differ from their checksum",
-                        span->shard, scan->reader.node);
-        admin_error_advise(first, WIRE_TROUBLE_RUN_VERIFY);
+        ADMIN_TROUBLE_INTO(admin_if_first(mismatch), CUT_SUM_DIFFERS, span->shard,
+                           scan->reader.node);
         return ADMIN_FAILED;
     } else {
         scan->awaits_rows = true;

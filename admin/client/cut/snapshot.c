@@ -159,13 +159,12 @@ static enum admin_step vnodes_claim(struct cut_snapshot *snapshot, uint32_t shar
     struct base_bytes rest = base_builder_bytes(&snapshot->shards[shard_at].vnodes);
     for (struct node_summary_vnode held; node_summary_vnode_next(&rest, &held);) {
         if (held.vnode >= cut_vnode_count(snapshot))
-            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
-                                 "shard %u has a vnode that the cluster map lacks",
-                                 snapshot->shards[shard_at].id);
+            return ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(failure), CUT_STRAY_VNODE,
+                                    snapshot->shards[shard_at].id);
         struct cut_vnode *vnode = &snapshot->vnodes[held.vnode];
         if (vnode->shard_at != NO_SHARD && vnode->epoch == held.epoch)
-            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure), "two shards own vnode %u",
-                                 held.vnode);
+            return ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(failure), CUT_TWO_OWNERS,
+                                    held.vnode);
         if (vnode->shard_at == NO_SHARD || vnode->epoch < held.epoch)
             *vnode = (struct cut_vnode){.shard_at = shard_at,
                                         .epoch = held.epoch,
@@ -187,18 +186,16 @@ static enum admin_step owners_find(struct cut_snapshot *snapshot, struct admin_e
     for (uint32_t at = 0; at < snapshot->shard_count; at++) {
         const struct cut_shard *shard = &snapshot->shards[at];
         if (!shard->has_summary)
-            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
-                                 "shard %u has changed its leader", shard->id);
+            return ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(failure), CUT_NEW_LEADER,
+                                    shard->id);
         if (shard->is_loading)
-            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
-                                 "shard %u takes part in a restore or an import", shard->id);
+            return ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(failure), CUT_LOADING, shard->id);
         if (vnodes_claim(snapshot, at, failure) != ADMIN_DONE)
             return ADMIN_FAILED;
     }
     for (uint32_t vnode = 0; vnode < cut_vnode_count(snapshot); vnode++) {
         if (snapshot->vnodes[vnode].shard_at == NO_SHARD)
-            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure), "no shard owns vnode %u",
-                                 vnode);
+            return ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(failure), CUT_NO_OWNER, vnode);
     }
     return ADMIN_DONE;
 }

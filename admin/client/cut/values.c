@@ -32,10 +32,8 @@ void cut_values_fini(struct cut_values *values)
 
 static enum admin_step fail_damaged(const struct cut_values *values)
 {
-    struct admin_error *first = admin_if_first(values->reader->failure);
-    ADMIN_FAIL_INTO(first, "node %u has a row that is damaged, or lacks pieces of a large value",
-                    values->reader->node);
-    admin_error_advise(first, WIRE_TROUBLE_RUN_VERIFY);
+    ADMIN_TROUBLE_INTO(admin_if_first(values->reader->failure), CUT_ROW_DAMAGED,
+                       values->reader->node);
     return ADMIN_FAILED;
 }
 

@@ -43,9 +43,7 @@ struct admin_outcome admin_settings_send(struct admin_view *view, struct admin_c
             return outcome;
         if (!admin_wait_next(&wait)) {
             outcome.status = TORC_TIMEOUT;
-            ADMIN_FAIL_INTO(&outcome.why,
-                            "the map has the change, but shard %u has not confirmed it", group->id);
-            admin_error_advise(&outcome.why, WIRE_TROUBLE_UNCONFIRMED);
+            ADMIN_TROUBLE_INTO(&outcome.why, UNCONFIRMED, group->id);
             return outcome;
         }
     }

@@ -8,8 +8,6 @@
 #ifndef TORC_ADMIN_CONFIGURE_TRUST_TRUST_H
 #define TORC_ADMIN_CONFIGURE_TRUST_TRUST_H
 
-#include <stdio.h>
-
 #include "admin/client/status.h"
 
 struct admin_trust_pair {
@@ -19,15 +17,11 @@ struct admin_trust_pair {
     uint64_t source;             /* As admin_sites_tag returns it. 0: unknown. */
 };
 
-/* Returns NULL, or a text that says why clients will fail and what to do, without a capital or a full stop. The
- * caller frees the text. */
-char *admin_trust_flaw(const struct admin_trust_pair *pair);
+/* Returns the row of admin/cli/notes.def that says why clients will fail and what to do, or the empty text. */
+struct admin_text admin_trust_flaw(const struct admin_trust_pair *pair);
 
 /* Names that text as a harm of the command (admin/cli/frame.h). */
 void admin_trust_warn(const struct admin_trust_pair *pair);
-
-/* Writes the command that gives a standby the CA, names and password of its source, in back quotes. */
-void admin_trust_command_write(const char *standby_profile, const char *source_profile, FILE *out);
 
 /* Whether `cluster new` or `cluster rotate` gives such a name to a CA. *ret_tag is the cluster that has made the CA. */
 bool admin_trust_is_profile_ca(const char *name, uint64_t *ret_tag);

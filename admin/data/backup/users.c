@@ -109,14 +109,14 @@ static void plan_begin(struct plan *plan)
     access_record_init(&plan->present, base_allocator_system());
 }
 
-#define NOT_RESTORED "the users are not restored: "
-
 static int plan_read(struct plan *plan, const struct cluster_map *map)
 {
-    const struct admin_error unread = admin_error_of(WIRE_TROUBLE_ACCESS_UNREAD);
     if (map == NULL)
-        return admin_fail(NOT_RESTORED "no node answers");
-    return admin_access_read(map, &plan->present) ? 0 : admin_fail_for(NOT_RESTORED, &unread);
+        return admin_fail("the users are not restored: no node answers");
+    return admin_access_read(map, &plan->present)
+               ? 0
+               : admin_fail_for(
+                     WIRE_REASON(USERS_UNRESTORED, WIRE_CAUSE(WIRE_REASON(ACCESS_UNREAD))));
 }
 
 /* A record does not tell what was revoked. So only a cluster that cannot have revoked anything takes users unasked:
@@ -259,7 +259,10 @@ static int apply(const struct plan *plan, const struct cluster_map *map)
         users[edit.set_count++] = (struct access_user){base_bytes_text(ACL_DEFAULT_NAME),
                                                        base_builder_bytes(&plan->rules)};
     const struct admin_outcome outcome = admin_access_send(map, edit, &version);
-    return outcome.status == TORC_OK ? 0 : admin_fail_for(NOT_RESTORED, &outcome.why);
+    return outcome.status == TORC_OK
+               ? 0
+               : admin_fail_for(WIRE_REASON(USERS_UNRESTORED,
+                                            WIRE_CAUSE(ADMIN_REASON_OR(&outcome.why, QUOTED))));
 }
 
 int admin_backup_users_restore(const struct admin_backup_users *wish, const struct cluster_map *map)

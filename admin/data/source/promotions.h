@@ -9,8 +9,6 @@
 #include "admin/data/source/position.h"
 
 /* The `--finish` of 0.23 looks for this beginning in the follower's report. */
-#define ADMIN_SOURCE_PROMOTED "a replica of the source has become a primary"
-
 enum { ADMIN_SOURCE_WATCHED_MAX = 32 };
 
 struct admin_source_watched {

@@ -25,8 +25,6 @@ enum {
 
 static const char getack[] = "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n";
 
-#define START_ANEW "The import must begin anew, with an empty spool"
-
 enum outcome {
     UNAVAILABLE, /* The server cannot be used now. */
     INTERRUPTED, /* It was used, and the connection is lost. */
@@ -102,12 +100,8 @@ static enum outcome snapshot_failure(struct receiver *receiver, enum torc_status
         return FATAL;
     if (++receiver->snapshot_tries < SNAPSHOT_TRIES_MAX)
         return INTERRUPTED;
-    ADMIN_APPEND(receiver->error.text,
-                 ". The snapshot has now failed %d times, and the source's log says why. Often "
-                 "its client-output-buffer-limit for replicas is too small for the writes that "
-                 "come meanwhile, or it lacks the memory to fork",
-                 SNAPSHOT_TRIES_MAX);
-    return FATAL;
+    return ADMIN_TROUBLE_AS(FATAL, &receiver->error, SNAPSHOT_FAILS, receiver->error.text,
+                            SNAPSHOT_TRIES_MAX);
 }
 
 /* TORC_FULL: the spool has failed, and the receiver has the error. */
@@ -195,21 +189,15 @@ static enum outcome stream_receive(struct receiver *receiver, uint64_t offset)
 
 static enum outcome cannot_continue(struct receiver *receiver, enum admin_source_verdict verdict)
 {
-    static const char *const reasons[] = {
-        [ADMIN_SOURCE_CONTINUES] = "it offers only a new snapshot. " START_ANEW,
-        [ADMIN_SOURCE_UNRELATED] =
-            "it has another replication id, so it was restarted or is another server. If another "
-            "server is the primary now, run the command again with that address. Otherwise the "
-            "import must begin anew, with an empty spool",
-        [ADMIN_SOURCE_DIVERGED] = "it became the primary without the last bytes that the old "
-                                  "primary had sent. " START_ANEW,
-        [ADMIN_SOURCE_OUTRUN] = "its backlog no longer has the writes since then. " START_ANEW
-                                ". Raise the source's repl-backlog-size first",
-    };
-    ADMIN_FAIL_INTO(&receiver->error, "%s cannot continue the stream at offset %" PRIu64 ": %s",
-                    receiver->server.name,
-                    admin_source_spool_facts(receiver->shared->spool).synced.offset,
-                    reasons[verdict]);
+    static const enum wire_trouble codes[] = {
+        [ADMIN_SOURCE_CONTINUES] = WIRE_TROUBLE_STREAM_UNOFFERED,
+        [ADMIN_SOURCE_UNRELATED] = WIRE_TROUBLE_STREAM_UNRELATED,
+        [ADMIN_SOURCE_DIVERGED] = WIRE_TROUBLE_STREAM_DIVERGED,
+        [ADMIN_SOURCE_OUTRUN] = WIRE_TROUBLE_STREAM_OUTRUN};
+    const uint64_t offset = admin_source_spool_facts(receiver->shared->spool).synced.offset;
+    admin_fail_because(
+        &receiver->error, 0 /* kind */,
+        wire_reason_of(codes[verdict], "%s %" PRIu64, receiver->server.name, offset));
     receiver->needs_snapshot = true;
     return verdict == ADMIN_SOURCE_UNRELATED ? UNFIT : DEAD_END;
 }

@@ -62,7 +62,7 @@ void admin_source_replica_start(struct admin_source_replica *replica)
     const char *reason = strerror(errno);
     pthread_mutex_lock(&shared->mutex);
     shared->state.has_failed = true;
-    ADMIN_FAIL_INTO(&shared->state.trouble, "cannot start a thread: %s", reason);
+    ADMIN_TROUBLE_INTO(&shared->state.trouble, NO_THREAD, reason);
     pthread_mutex_unlock(&shared->mutex);
 }
 
@@ -216,10 +216,7 @@ enum torc_status admin_source_replica_read(struct admin_source_replica *replica,
     }
     if (parsed == ROUTER_TOKEN_WHOLE)
         return TORC_OK;
-    return ADMIN_FAIL_AS(
-        TORC_MALFORMED, error,
-        "the source's write at offset %" PRIu64 " is larger than %d MiB or malformed (%s). torc "
-        "cannot apply it. Keep the application from making such writes, and begin the import anew",
-        replica->stream.offset, COMMAND_SIZE_MAX >> 20,
-        admin_source_show(base_bytes_text(replica->stream.flaw)).text);
+    return ADMIN_TROUBLE_AS(TORC_MALFORMED, error, WRITE_MALFORMED, replica->stream.offset,
+                            COMMAND_SIZE_MAX >> 20,
+                            admin_source_show(base_bytes_text(replica->stream.flaw)).text);
 }

@@ -25,7 +25,6 @@
 #define SNAPSHOT_NAME  "spool-snapshot.rdb"
 #define SEGMENT_PREFIX "spool-stream-"
 #define MAGIC          "torcspl1"
-#define START_AGAIN    "Delete the directory, and begin the import anew"
 
 enum {
     /* The magic, four numbers, the replication id and a checksum. */
@@ -89,26 +88,16 @@ static bool errno_explain(const struct admin_source_spool *spool, const char *ve
                           struct admin_error *error)
 {
     if (errno == ENOSPC || errno == EDQUOT)
-        ADMIN_FAIL_INTO(
-            error,
-            "the disk of the spool %.1000s is full; the tool leaves %d MiB free. Make room "
-            "there, or move the directory to a larger disk. Then run the command again, "
-            "before the source's backlog has been overwritten",
-            spool->dir, ADMIN_SOURCE_DISK_RESERVE >> 20);
+        ADMIN_TROUBLE_INTO(error, SPOOL_DISK_FULL, spool->dir, ADMIN_SOURCE_DISK_RESERVE >> 20);
     else
-        ADMIN_FAIL_INTO(error, "cannot %s the spool %.1000s: %s", verb, spool->dir,
-                        strerror(errno));
+        ADMIN_TROUBLE_INTO(error, SPOOL_FAILS, verb, spool->dir, strerror(errno));
     return false;
 }
 
 static enum torc_status damaged(const struct admin_source_spool *spool, const char *name,
                                 struct admin_error *error)
 {
-    return ADMIN_FAIL_AS(
-        TORC_DAMAGED, error,
-        "the spool %.1000s is damaged: its file %s is missing, cannot be read or has "
-        "changed. " START_AGAIN,
-        spool->dir, name);
+    return ADMIN_TROUBLE_AS(TORC_DAMAGED, error, SPOOL_DAMAGED, spool->dir, name);
 }
 
 struct admin_source_spool_facts admin_source_spool_facts(struct admin_source_spool *spool)
@@ -371,16 +360,11 @@ static bool file_write(struct admin_source_spool *spool, struct base_bytes bytes
                        struct admin_error *error)
 {
     struct admin_source_spool_facts facts = admin_source_spool_facts(spool);
+    if (facts.size + bytes.size > spool->size_max && facts.id == 0)
+        return ADMIN_TROUBLE_INTO(error, SPOOL_TOO_SMALL, spool->dir,
+                                  admin_bytes(spool->size_max).text);
     if (facts.size + bytes.size > spool->size_max)
-        return ADMIN_FAIL_INTO(
-            error,
-            "the spool %.1000s is full: %s. Run the command again with a larger "
-            "--spool-size-max than %s%s",
-            spool->dir,
-            facts.id == 0 ? "the snapshot does not fit"
-                          : "the source has written more than the cluster has applied",
-            admin_bytes(spool->size_max).text,
-            facts.id == 0 ? "" : ", before the source's backlog has been overwritten");
+        return ADMIN_TROUBLE_INTO(error, SPOOL_FULL, spool->dir, admin_bytes(spool->size_max).text);
     if (!admin_source_disk_write(spool->fd, bytes))
         return errno_explain(spool, "write", error);
     spool->file_size += bytes.size;
@@ -507,11 +491,8 @@ enum torc_status admin_source_spool_read(struct admin_source_spool *spool, uint6
     struct cursor *cursor = &spool->cursor;
     size_t size = 0;
     if (facts.id == 0 || offset < facts.first_offset || offset > facts.synced.offset)
-        return ADMIN_FAIL_AS(TORC_NOT_FOUND, error,
-                             "the spool %.1000s has the source's writes from offset %" PRIu64
-                             " to %" PRIu64 ", but the cluster needs them from %" PRIu64
-                             " on. " START_AGAIN,
-                             spool->dir, facts.first_offset, facts.synced.offset, offset);
+        return ADMIN_TROUBLE_AS(TORC_NOT_FOUND, error, SPOOL_LACKS_WRITES, spool->dir,
+                                facts.first_offset, facts.synced.offset, offset);
     if (offset == facts.synced.offset) {
         *ret_bytes = base_bytes_text("");
         return TORC_OK;

@@ -85,8 +85,7 @@ static bool replica_check(struct admin_source_topology *topology,
                 peer_show(at).text);
     else if (!is_replica)
         return ADMIN_FAIL_INTO(&topology->error,
-                               ADMIN_SOURCE_PROMOTED
-                               ": %s. Run this command again after the failover",
+                               WIRE_PROMOTED_TEXT ": %s. Run this command again after the failover",
                                peer_show(at).text);
     else if (is_writable)
         return ADMIN_FAIL_INTO(&topology->error,

@@ -58,7 +58,6 @@ static const struct trouble {
 } troubles[] = {
 #define TROUBLE(name, problem, has_advice, ...) {ADMIN_##problem, has_advice},
 #include "lib/wire/troubles.def"
-#undef TROUBLE
 };
 
 /* Version 0.23 sends no code, and a later one may send one that is unknown here. The other fields then tell the problem. */

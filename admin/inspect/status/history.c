@@ -1,7 +1,6 @@
 #include "admin/inspect/status/history.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "admin/cli/json.h"
@@ -464,10 +463,9 @@ static void trust_note(const struct admin_status *status, const struct tool *too
                                           .standby_profile = admin_keys_profile(),
                                           .source =
                                               tool->report != NULL ? tool->report->source : 0};
-    char *flaw = admin_trust_flaw(&pair);
-    if (flaw != NULL)
-        ADMIN_HEALTH_NOTE(health, STANDBY_DISTRUSTED, flaw);
-    free(flaw);
+    const struct admin_text flaw = admin_trust_flaw(&pair);
+    if (flaw.text[0] != '\0')
+        admin_health_note(health, ADMIN_NOTE_DISTRUST, flaw.text);
 }
 
 static void import_judge(const struct tool *tool, struct admin_health *health)

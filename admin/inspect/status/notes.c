@@ -75,7 +75,7 @@ static void pacing_notes(const struct admin_status *status, struct admin_health 
                 const json_t *item = json_array_get(list, i);
                 if (strcmp(admin_json_get_text(item, "limit"), name) == 0 &&
                     json_is_integer(json_object_get(item, "idle_cpus")) == has_idle)
-                    admin_health_note(health, ADMIN_NOTE_PACING + (unsigned)limit,
+                    admin_health_note(health, ADMIN_NOTE_LIMIT + (unsigned)limit,
                                       admin_json_get_text(item, "text"));
             }
         }

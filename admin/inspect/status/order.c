@@ -119,7 +119,7 @@ void admin_status_order_verdict(const struct admin_status *status,
                                                   .bytes_left = verdict->bytes_left,
                                                   .is_blocked = order_wait_blocks(verdict->wait)};
     set_texts(ret_progress, cluster_step_name(verdict->step), order_wait_name(verdict->wait),
-              admin_worded(verdict->text, verdict->reason).text);
+              admin_worded(verdict->reason).text);
     add_own_findings(status, ret_progress);
 }
 

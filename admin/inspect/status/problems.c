@@ -25,11 +25,6 @@ static const struct admin_code_row rows[] = {
 #include "admin/inspect/status/problems.def"
 };
 
-static const char *const *const notes[] = {
-#define NOTE(name, text) PIECES(text),
-#include "admin/inspect/status/notes.def"
-};
-
 static const struct case_row {
     const char *finding, *gap, *const *whole;
 } cases[] = {
@@ -55,38 +50,12 @@ const struct admin_code_row *admin_code_row(enum admin_code code)
     return &rows[code];
 }
 
-/* The pieces share one list of arguments, in which no function can skip. So this formats all pieces up to each one,
- * and takes what that one has added. */
-static struct admin_text worded(const char *const *pieces, va_list arguments)
-{
-    struct admin_text format = {""}, filled = {""}, text = {""};
-    for (size_t i = 0; pieces[i] != NULL; i++) {
-        const char *piece = filled.text + strlen(filled.text);
-        va_list copy;
-        admin_text_add(&format, "%s", pieces[i]);
-        va_copy(copy, arguments);
-        (void)vsnprintf(filled.text, sizeof(filled.text), format.text, copy);
-        va_end(copy);
-        admin_text_add(&text, "%s", i % 2 == 0 ? piece : ADMIN_COMMAND("%s", piece));
-    }
-    return text;
-}
-
 struct admin_text admin_code_advice(enum admin_code code)
 {
     const char *const *pieces = admin_code_row(code)->advice;
     struct admin_text text = {""};
     for (size_t i = 0; pieces[i] != NULL; i++)
         admin_text_add(&text, "%s", i % 2 == 0 ? pieces[i] : ADMIN_COMMAND("%s", pieces[i]));
-    return text;
-}
-
-struct admin_text admin_row_text(enum admin_note row, const char *, ...)
-{
-    va_list arguments;
-    va_start(arguments);
-    const struct admin_text text = worded(notes[row], arguments);
-    va_end(arguments);
     return text;
 }
 
@@ -97,9 +66,9 @@ struct admin_problem admin_problem_of(enum admin_case variant, const char *, ...
     struct admin_problem problem = {.code = code_of(variant), .variant = variant};
     va_list arguments;
     va_start(arguments);
-    ADMIN_STORE(problem.text, "%s", worded(row->whole, arguments).text);
+    ADMIN_STORE(problem.text, "%s", admin_pieces_text(row->whole, arguments).text);
     if (row->gap[0] != '\0') {
-        problem.finding_size = strlen(worded(PIECES(row->finding), arguments).text);
+        problem.finding_size = strlen(admin_pieces_text(PIECES(row->finding), arguments).text);
         problem.advice_at = strnlen(problem.text, problem.finding_size + strlen(row->gap));
     }
     va_end(arguments);

@@ -1,5 +1,5 @@
 /*
- * admin/inspect/status/problems -- a cluster's problems (problems.def) and notes (notes.def), and the lists that collect them.
+ * admin/inspect/status/problems -- a cluster's problems (problems.def) and notes (admin/cli/notes.def), and the lists that collect them.
  */
 #ifndef TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H
 #define TORC_ADMIN_INSPECT_STATUS_PROBLEMS_H
@@ -7,8 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "admin/cli/protocols.h"
-#include "admin/cli/text.h"
+#include "admin/cli/notes.h"
 #include "admin/client/births.h"
 #include "admin/client/call.h"
 #include "admin/client/level.h"
@@ -27,17 +26,9 @@ enum admin_case {
     ADMIN_CASE_QUOTED /* A node has worded the finding. */
 };
 
-enum admin_note {
-#define NOTE(name, ...) ADMIN_NOTE_##name,
-#include "admin/inspect/status/notes.def"
-    ADMIN_NOTE_PACING /* Plus an enum monitor_limit, which has the row of such a note. */
-};
-
-/* The texts of cases and notes as arrays. Functions take them only so that the compiler checks the arguments. */
+/* The texts of cases as arrays. Functions take them only so that the compiler checks the arguments. */
 #define CASE(name, finding, gap, advice) static const char admin_case_##name[] = finding gap advice;
-#define NOTE(name, text)                 static const char admin_note_##name[] = text;
 #define COMMAND(words)                   words
-#include "admin/inspect/status/notes.def"
 #include "admin/inspect/status/problems.def"
 #undef COMMAND
 
@@ -117,12 +108,7 @@ struct admin_problem admin_problem_of(enum admin_case variant, const char *forma
 /* Returns the problem of a trouble that a node has worded. `has_advice`: these words include what to do. */
 struct admin_problem admin_problem_quoted(enum admin_code code, bool has_advice, const char *text);
 
-/* Returns the text of a row of notes.def, with the arguments of its format. */
-#define ADMIN_ROW_TEXT(name, ...)                                                                  \
-    admin_row_text(ADMIN_NOTE_##name, admin_note_##name __VA_OPT__(, ) __VA_ARGS__)
-struct admin_text admin_row_text(enum admin_note row, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-/* Appends that text to a JSON array. */
+/* Appends the text of a row of notes.def to a JSON array. */
 #define ADMIN_WARN(warnings, ...)                                                                  \
     json_array_append_new(warnings, json_string(ADMIN_ROW_TEXT(__VA_ARGS__).text))
 

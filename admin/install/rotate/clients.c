@@ -142,9 +142,8 @@ static void advise_on_other_sites(const struct admin_rotate *rotation)
         found += is_found;
         if (!is_found && (found > 0 || i + 1 < count))
             continue;
-        fputs("  ", rotation->out);
-        admin_trust_command_write(is_found ? other : "STANDBY", profile, rotation->out);
-        fputc('\n', rotation->out);
+        fprintf(rotation->out, "  `torc-admin cluster cert --profile %s --standby-of %s`\n",
+                admin_word(is_found ? other : "STANDBY").text, admin_word(profile).text);
     }
 }
 

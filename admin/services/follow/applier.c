@@ -91,13 +91,11 @@ static enum admin_follow_outcome stop_at_scope(struct admin_applier *applier,
                                                enum admin_scope_verdict verdict)
 {
     struct admin_follow_site *site = applier->config.site;
-    return ADMIN_FAIL_AS(
-        ADMIN_FOLLOW_STOPPED, &site->trouble, "the source's command %s %s", applier->last.text,
-        verdict == ADMIN_SCOPE_FOREIGN
-            ? "shows that a slot has migrated. " ADMIN_FOLLOW_MIGRATION_ADVICE
-            : "mixes excluded keys with others. Exclude its other keys too, and run this "
-              "command again. Or stop the source's clients from sending such commands, and "
-              "add --restart, which takes a new snapshot");
+    admin_fail_because(&site->trouble, 0 /* kind */,
+                       verdict == ADMIN_SCOPE_FOREIGN
+                           ? WIRE_REASON(COMMAND_MIGRATED, applier->last.text)
+                           : WIRE_REASON(COMMAND_MIXED, applier->last.text));
+    return ADMIN_FOLLOW_STOPPED;
 }
 
 static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
@@ -109,14 +107,12 @@ static enum admin_follow_outcome stop_at_command(struct admin_applier *applier,
     /* The error advises a setting of routers, which does not reach the router in this process. */
     if (limit == LIBTORC_TRANSACTION_LIMIT)
         shown = admin_text("it works on more than 256 MiB of data");
-    ADMIN_FAIL_INTO(&site->trouble, "the source's command %s cannot be applied: %s",
-                    applier->last.text, shown.text);
-    if (can_raise_limit(applier, limit))
-        admin_error_advise(&site->trouble,
-                           has_keys ? WIRE_TROUBLE_KEY_AT_LIMIT : WIRE_TROUBLE_WRITE_AT_LIMIT);
-    else
-        ADMIN_APPEND(site->trouble.text, ". %s" WIRE_STOP_SENDERS_TEXT,
-                     has_keys ? WIRE_EXCLUDE_KEY_TEXT : "Stop");
+    const enum wire_trouble code =
+        can_raise_limit(applier, limit)
+            ? (has_keys ? WIRE_TROUBLE_KEY_AT_LIMIT : WIRE_TROUBLE_WRITE_AT_LIMIT)
+            : (has_keys ? WIRE_TROUBLE_KEY_REFUSED : WIRE_TROUBLE_WRITE_REFUSED);
+    admin_fail_because(&site->trouble, 0 /* kind */,
+                       wire_reason_of(code, "%s %s", applier->last.text, shown.text));
     return ADMIN_FOLLOW_STOPPED;
 }
 
@@ -138,15 +134,12 @@ static enum admin_follow_outcome swap_run(struct admin_follow_site *site,
     if (outcome != ADMIN_FOLLOW_DONE)
         return outcome;
     if (stream->spool_id != next->streams[0].spool_id || stream->offset != offset)
-        return ADMIN_FAIL_AS(ADMIN_FOLLOW_AGAIN, &site->trouble,
-                             "another command has changed the cluster");
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_AGAIN, &site->trouble, CLUSTER_CHANGED);
     if (site->swaps == swaps)
         return admin_follow_site_run(site, 0 /* database */, words, 3, NULL);
     if (site->swaps == swaps + 1)
         return ADMIN_FOLLOW_DONE;
-    return ADMIN_FAIL_AS(ADMIN_FOLLOW_REFUSED, &site->trouble,
-                         "the cluster has had %" PRIu64 " SWAPDBs instead of %" PRIu64, site->swaps,
-                         swaps);
+    return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_REFUSED, &site->trouble, SWAPS_DIFFER, site->swaps, swaps);
 }
 
 /* A flush may be repeated, since no later command is applied until the position has passed it. */
@@ -310,7 +303,7 @@ static enum admin_follow_outcome failure_judge(struct admin_applier *applier,
     applier->refused_at = offset;
     if (applier->refusals < REFUSALS_MAX || gathered->count == 0)
         return ADMIN_FOLLOW_AGAIN;
-    return stop_at_command(applier, admin_error_detail(&applier->config.site->trouble),
+    return stop_at_command(applier, admin_follow_site_refusal(applier->config.site),
                            applier->config.site->limit, gathered->has_keys);
 }
 

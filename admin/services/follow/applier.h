@@ -7,10 +7,6 @@
 #include "admin/services/follow/primaries.h"
 #include "admin/services/follow/site.h"
 
-#define ADMIN_FOLLOW_MIGRATION_ADVICE                                                              \
-    "The primaries' writes have no common order, so keys of a migrating slot could be lost. Let "  \
-    "all migrations end, and run the follower with --restart"
-
 /* The applier borrows all of this. */
 struct admin_applier_config {
     struct admin_follow_site *site;

@@ -99,10 +99,9 @@ static enum admin_follow_outcome server_find(struct copier_primary *primary)
         return ADMIN_FOLLOW_DONE;
     if (admin_primaries_find(source->source, &copier->next, trouble, &source->seen) != TORC_OK)
         return ADMIN_FOLLOW_AGAIN;
-    if (!admin_primaries_keep_slots(&source->seen, source->layout.checksum, trouble)) {
-        ADMIN_APPEND(trouble->text, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
-        return ADMIN_FOLLOW_STOPPED;
-    }
+    if (!admin_primaries_keep_slots(&source->seen, source->layout.checksum, trouble))
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, trouble, MIGRATION_STOPS,
+                                WIRE_CAUSE(trouble->reason));
     source->layout.primaries[primary->index] = source->seen.primaries[primary->index];
     return admin_primaries_name(source, trouble) ? ADMIN_FOLLOW_DONE : ADMIN_FOLLOW_STOPPED;
 }
@@ -171,9 +170,9 @@ static enum admin_follow_outcome look(struct copier_primary *primary)
         (primary->has_lost_subscription ||
          admin_notifications_catch_up(primary->subscription, admin_copier_hear, primary) !=
              TORC_OK))
-        return ADMIN_FAIL_AS(ADMIN_FOLLOW_AGAIN, &primary->copier->site->trouble,
-                             "the subscription is broken: %s",
-                             admin_source_link_error(primary->subscription).text);
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_AGAIN, &primary->copier->site->trouble,
+                                SUBSCRIPTION_BROKEN,
+                                admin_source_link_error(primary->subscription).text);
     struct admin_audit_verdict verdict = admin_audit_judge(&primary->audit, &seen);
     if (verdict.has_changed)
         primary->changed_ms = admin_now_ms();
@@ -200,15 +199,11 @@ static bool pass_is_due(struct copier_primary *primary)
         primary->copier->follower->wish->is_alone ||
         admin_now_ms() - primary->changed_ms >= QUIET_MS)
         return true;
-    return ADMIN_FAIL_INTO(
-        &primary->trouble,
-        "%s %s%s, so its keys are copied only once its writers have stopped. For a short "
-        "pause, set its notify-keyspace-events to EA, and allow PSUBSCRIBE and allchannels",
-        server_of(primary)->name,
-        !primary->audit.look.has_calls ? "hides INFO commandstats"
-        : letters[0] == '\0'           ? "sends no keyspace notifications"
-                                       : "has sent no keyspace notification of the classes ",
-        letters);
+    const char *name = server_of(primary)->name;
+    return admin_fail_because(&primary->trouble, 0 /* kind */,
+                              !primary->audit.look.has_calls ? WIRE_REASON(NO_COMMANDSTATS, name)
+                              : letters[0] == '\0'           ? WIRE_REASON(NO_NOTIFICATIONS, name)
+                                                   : WIRE_REASON(CLASSES_UNHEARD, name, letters));
 }
 
 /* `--finish` may have seen a whole copy, and be about to open the cluster. Taking the site between the commit and the
@@ -321,10 +316,9 @@ static enum admin_follow_outcome turn_take(struct copier_primary *primary)
     enum admin_follow_outcome outcome = turn_run(primary);
     if (outcome != ADMIN_FOLLOW_AGAIN)
         return outcome;
-    if (copier->follower->wish->is_alone) {
-        admin_error_add(&copier->site->trouble, ". Run this command again");
-        return ADMIN_FOLLOW_STOPPED;
-    }
+    if (copier->follower->wish->is_alone)
+        return ADMIN_FAIL_AS(ADMIN_FOLLOW_STOPPED, &copier->site->trouble,
+                             "%s. Run this command again", copier->site->trouble.text);
     primary->trouble = copier->site->trouble;
     disconnect(primary);
     base_builder_clear(&copier->batch);
@@ -389,8 +383,7 @@ static enum admin_follow_outcome position_take(struct copier *copier)
     if (!admin_follow_position_is_copied(&site->position) ||
         site->position.layout_checksum != follower->source.layout.checksum ||
         !admin_exclusions_cover(&follower->wish->import.exclusions, &site->position.exclusions))
-        return ADMIN_FAIL_AS(ADMIN_FOLLOW_STOPPED, &site->trouble,
-                             "another command has restarted the import");
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &site->trouble, IMPORT_RESTARTED);
     struct admin_follow_position *next = &copier->next;
     base_entropy_fill(&run_id, sizeof(run_id));
     *next = site->position;

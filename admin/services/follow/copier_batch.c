@@ -23,10 +23,9 @@ enum admin_follow_outcome admin_copier_site_retake(struct copier *copier, struct
     struct admin_follow_site *site = copier->site;
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_AGAIN;
     while (outcome == ADMIN_FOLLOW_AGAIN) {
-        if (copier->follower->wish->is_alone && retry->tries >= LONE_TRIES_MAX) {
-            admin_error_add(&site->trouble, ". Run this command again");
-            return ADMIN_FOLLOW_STOPPED;
-        }
+        if (copier->follower->wish->is_alone && retry->tries >= LONE_TRIES_MAX)
+            return ADMIN_FAIL_AS(ADMIN_FOLLOW_STOPPED, &site->trouble, "%s. Run this command again",
+                                 site->trouble.text);
         admin_copier_tell(copier, retry->tries > 1 ? &site->trouble : NULL);
         admin_copier_listen(copier);
         admin_wait_next(retry);
@@ -50,11 +49,9 @@ static enum admin_follow_outcome position_judge(struct admin_follow_site *site, 
         return ADMIN_FOLLOW_OPEN;
     if (position_is(&site->position, run_id, commits) && !admin_follow_site_has_recovered(site))
         return ADMIN_FOLLOW_DONE;
-    return ADMIN_FAIL_AS(
-        ADMIN_FOLLOW_STOPPED, &site->trouble, "%s",
-        admin_follow_site_has_recovered(site)
-            ? "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE
-            : "another command has taken the import over");
+    return admin_follow_site_has_recovered(site)
+               ? ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &site->trouble, IMPORT_RECOVERED)
+               : ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &site->trouble, IMPORT_TAKEN);
 }
 
 enum admin_follow_outcome admin_copier_position_check(struct copier *copier)
@@ -89,19 +86,17 @@ static enum admin_follow_outcome refusal_report(struct copier *copier,
 {
     struct admin_follow_site *site = copier->site;
     struct admin_source_reply name = {.number = 0}, key = name;
-    struct admin_text reason = admin_source_show(admin_error_detail(&site->trouble));
+    struct admin_text reason = admin_source_show(admin_follow_site_refusal(site));
     if (admin_source_reply_next(&command, &name) && admin_source_reply_next(&command, &key) &&
         base_slice_is(name.text, "XGROUP"))
         (void)admin_source_reply_next(&command, &key);
     if (base_slice_is(name.text, "FUNCTION"))
-        return ADMIN_FAIL_AS(
-            ADMIN_FOLLOW_STOPPED, &site->trouble,
-            "a library of the source's functions cannot be copied: %s%s. Change it there, and "
-            "run this command again",
-            reason.text, admin_trouble(site->trouble.reason.code).text);
-    ADMIN_FAIL_INTO(&site->trouble, "the key \"%s\" in database %u cannot be copied: %s",
-                    admin_source_show(key.text).text, copier->database, reason.text);
-    admin_error_advise(&site->trouble, WIRE_TROUBLE_COPY_AT_LIMIT);
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &site->trouble, LIBRARY_REFUSED,
+                                WIRE_CAUSE(site->trouble.reason.code == WIRE_TROUBLE_SEE_LIMITS
+                                               ? WIRE_REASON(SEE_LIMITS, reason.text)
+                                               : WIRE_REASON(QUOTED, reason.text)));
+    ADMIN_TROUBLE_INTO(&site->trouble, COPY_AT_LIMIT, admin_source_show(key.text).text,
+                       copier->database, reason.text);
     return ADMIN_FOLLOW_STOPPED;
 }
 

@@ -39,11 +39,12 @@ enum admin_follow_outcome admin_copier_link_fail(struct copier_primary *primary,
 }
 
 static enum admin_follow_outcome key_refuse(struct copier *copier, struct admin_set_key key,
-                                            const char *reason)
+                                            enum wire_trouble code)
 {
-    return ADMIN_FAIL_AS(ADMIN_FOLLOW_STOPPED, &copier->site->trouble,
-                         "the key \"%s\" in database %" PRIu32 " %s",
-                         admin_source_show(key.name).text, key.database, reason);
+    admin_fail_because(
+        &copier->site->trouble, 0 /* kind */,
+        wire_reason_of(code, "%s %u", admin_source_show(key.name).text, key.database));
+    return ADMIN_FOLLOW_STOPPED;
 }
 
 /* Waits until the bytes that were read are within the rate. Idle time is saved up for one nap only. */
@@ -77,11 +78,9 @@ static enum admin_follow_outcome reply_take(struct page *page, struct admin_key_
         admin_key_copy_take(copy, &primary->rules, reply, &copier->batch);
     *ret_is_open = verdict == ADMIN_COPY_OPEN;
     if (verdict == ADMIN_COPY_UNFIT)
-        return key_refuse(copier, key,
-                          "has a type that torc lacks, such as that of a module. Add --exclude "
-                          "PATTERN, and run this command again");
+        return key_refuse(copier, key, WIRE_TROUBLE_KEY_OF_MODULE);
     if (verdict == ADMIN_COPY_FAILED)
-        return status == TORC_OK ? key_refuse(copier, key, "is read with a reply of a wrong form")
+        return status == TORC_OK ? key_refuse(copier, key, WIRE_TROUBLE_KEY_UNREADABLE)
                                  : admin_copier_link_fail(primary, status);
     copier->key_count += verdict == ADMIN_COPY_DONE;
     if (verdict == ADMIN_COPY_DONE && copy->is_stream)
@@ -156,12 +155,9 @@ static enum admin_follow_outcome page_add(struct page *page, struct admin_set_ke
 {
     struct copier *copier = page->primary->copier;
     if (key.database >= BASE_DATABASES_MAX)
-        return key_refuse(copier, key,
-                          "does not fit, since torc has only the databases 0 to 255. Add "
-                          "--exclude-database, and run this command again");
+        return key_refuse(copier, key, WIRE_TROUBLE_KEY_IN_HIGH_DATABASE);
     if (admin_scope_owner(&copier->follower->source.layout, key.name) != page->primary->index)
-        return key_refuse(copier, key,
-                          "shows that a slot has migrated. " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        return key_refuse(copier, key, WIRE_TROUBLE_KEY_MIGRATED);
     admin_key_copy_init(&page->copies[page->count++], base_allocator_system(), key.name);
     return page->count < PAGE_KEYS ? ADMIN_FOLLOW_DONE : page_copy(page, ADMIN_FOLLOW_DONE);
 }

@@ -60,10 +60,10 @@ static int spools_open(struct follower *follower)
 /* Tells the nodes too, since `status` would otherwise show only a follower that does not report. */
 static int migration_refuse(struct follower *follower, struct admin_error *error)
 {
-    ADMIN_APPEND(error->text, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+    ADMIN_TROUBLE_INTO(error, MIGRATION_STOPS, WIRE_CAUSE(error->reason));
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
                                              .phase = WIRE_PHASE_STOPPED,
-                                             .trouble = error->text,
+                                             .reason = error->reason,
                                              .point_ms = follower->site.position.unix_ms};
     if (!admin_is_dry_run)
         admin_service_report_send(&follower->site.view->map, &report);
@@ -199,9 +199,10 @@ static int spool_check(const struct follower *follower, size_t index)
     if (spool.spool_id == stream->spool_id)
         return 0;
     if (stream->stage >= ADMIN_FOLLOW_LOADING)
-        return admin_fail("the cluster has keys from another spool than %s, so nothing was "
-                          "changed. Name the spool with which the import began, or " RESTART_ADVICE,
-                          follower->wish->spool);
+        return admin_fail(
+            "the cluster has keys from another spool than %s, so nothing was "
+            "changed. Name the spool with which the import began, or " WIRE_RESTART_TEXT,
+            follower->wish->spool);
     if (spool.spool_id != 0 &&
         (!spool.has_snapshot || !admin_follow_is_marked(follower->site.view)))
         return admin_fail("%s has the spool of another import, so nothing was changed. Name "
@@ -217,7 +218,7 @@ static int exclusions_check(const struct follower *follower)
     const struct admin_exclusions *given = &follower->wish->import.exclusions;
     if (!admin_exclusions_cover(given, stored))
         return admin_refuse("this import has left keys out with%s, so nothing was changed. Repeat "
-                            "these options, or " RESTART_ADVICE,
+                            "these options, or " WIRE_RESTART_TEXT,
                             admin_exclusions_text(stored).text);
     if (!admin_exclusions_cover(stored, given))
         fprintf(follower->out,
@@ -325,7 +326,7 @@ static int serve(struct follower *follower)
             admin_json_print(ADMIN_JSON("phase", "ended", "error", json_null()));
         return 0;
     }
-    admin_fail("%s%s%s", site->trouble.text, site->needs_restart ? ": " RESTART_ADVICE : "",
+    admin_fail("%s%s%s", site->trouble.text, site->needs_restart ? ": " WIRE_RESTART_TEXT : "",
                admin_follow_is_marked(site->view) ? ". The cluster stays closed" : "");
     if (admin_is_json)
         admin_json_print(ADMIN_JSON("phase", "stopped", "error", admin_json_error(1)));

@@ -9,8 +9,6 @@
 #include "admin/services/follow/reporter.h"
 #include "admin/services/follow/wish.h"
 
-#define RESTART_ADVICE "add --restart, which empties the cluster and takes a new snapshot"
-
 struct follower_primary {
     struct admin_source_state spool; /* As of the beginning of the step. */
     struct admin_applier applier;

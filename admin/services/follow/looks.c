@@ -187,7 +187,7 @@ static bool slots_are_kept(const struct finish *finish, const struct admin_sourc
     bool are_kept =
         admin_primaries_keep_slots(layout, finish->site.position.layout_checksum, error);
     if (!are_kept && layout->is_cluster)
-        ADMIN_APPEND(error->text, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        ADMIN_TROUBLE_INTO(error, MIGRATION_STOPS, WIRE_CAUSE(error->reason));
     return are_kept;
 }
 

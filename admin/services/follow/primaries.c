@@ -40,12 +40,10 @@ bool admin_primaries_keep_slots(const struct admin_source_layout *layout, uint64
 {
     if (layout->checksum == checksum && !layout->is_migrating)
         return true;
-    return ADMIN_FAIL_INTO(
-        error, "%s",
-        layout->is_migrating ? "a slot of the Redis Cluster is migrating"
-        : layout->is_cluster
-            ? "slots of the Redis Cluster have migrated since the import began"
-            : "the import began with a Redis Cluster, and the server at this address is in none");
+    return admin_fail_because(error, 0 /* kind */,
+                              layout->is_migrating ? WIRE_REASON(SLOT_MIGRATES)
+                              : layout->is_cluster ? WIRE_REASON(SLOTS_MIGRATED)
+                                                   : WIRE_REASON(SLOTS_GONE));
 }
 
 /* ---- The spools ---- */

@@ -316,7 +316,7 @@ static void page_fetch(struct repair *repair)
         }
         if (must_end(repair) || failures < (outcome == ADMIN_FOLLOW_AGAIN ? FAILURES_MAX : 1))
             continue;
-        admin_error_add(&site->trouble,
+        ADMIN_FAIL_INTO(&site->trouble, "%s%s", site->trouble.text,
                         outcome == ADMIN_FOLLOW_AGAIN
                             ? ". Run this command again; --pause-writers also holds expiries back"
                             : ". Delete or exclude the key, or run the follower with --restart");

@@ -87,8 +87,8 @@ static void primary_look(struct admin_reporter *reporter, size_t index,
     sight->spool_size += source->spool_size;
     /* The receiver's own text advises a restart of the whole import. */
     if (sight->trouble.text[0] == '\0' && source->needs_snapshot && reporter->count > 1)
-        ADMIN_FAIL_INTO(&sight->trouble, "no server continues the stream of the primary %s",
-                        admin_address(source->host, source->port).text);
+        ADMIN_TROUBLE_INTO(&sight->trouble, STREAM_ORPHANED,
+                           admin_address(source->host, source->port).text);
     else if (sight->trouble.text[0] == '\0')
         sight->trouble = source->trouble;
     sight->catches_up &= has_snapshot && lag->catches_up && sight->trouble.text[0] == '\0';
@@ -119,8 +119,8 @@ static bool look(struct admin_reporter *reporter, struct sight *ret_sight)
     }
     ret_sight->is_superseded = ret_sight->trouble.text[0] == '\0' && promoted.port != 0;
     if (ret_sight->is_superseded)
-        ADMIN_FAIL_INTO(&ret_sight->trouble, ADMIN_SOURCE_PROMOTED ": %s",
-                        admin_address(promoted.host, promoted.port).text);
+        ADMIN_TROUBLE_INTO(&ret_sight->trouble, SOURCE_PROMOTED,
+                           admin_address(promoted.host, promoted.port).text);
     reporter->reached_ms = ret_sight->reached_ms;
     if (reporter->has_next_map)
         cluster_map_copy(&reporter->map, &reporter->next_map);
@@ -211,8 +211,8 @@ static void report_send(const struct admin_reporter *reporter, const struct sigh
 {
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_IMPORT,
                                              .phase = phase_names[sight->phase],
-                                             .trouble = sight->trouble.text,
-                                             .reason = sight->trouble.reason,
+                                             .reason =
+                                                 ADMIN_REASON_OR(&sight->trouble, IMPORT_FAILS),
                                              .interval_ms = REPORT_MS,
                                              .lag_bytes = sight->lag_bytes,
                                              .lag_ms = sight->lag_ms,

@@ -21,19 +21,26 @@ static enum admin_follow_outcome outcome_of(struct admin_follow_site *site,
     if (status == TORC_OK)
         return ADMIN_FOLLOW_DONE;
     if (status == TORC_LOADING || status == TORC_CONDITION)
-        return ADMIN_FAIL_AS(ADMIN_FOLLOW_AGAIN, &site->trouble,
-                             "another command has changed the cluster's settings");
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_AGAIN, &site->trouble, CLUSTER_RECONFIGURED);
     site->limit = libtorc_reply_limit(reply);
     bool is_refused =
         status == TORC_INVALID || status == TORC_TOO_LARGE || status == TORC_UNSUPPORTED;
-    ADMIN_FAIL_INTO(&site->trouble, "%s", text[0] != '\0' ? text : torc_status_text(status));
-    admin_error_advise(&site->trouble, admin_reply_advice(status));
+    admin_fail_because(
+        &site->trouble, 0 /* kind */,
+        admin_reply_reason(status, text[0] != '\0' ? text : torc_status_text(status)));
     return is_refused ? ADMIN_FOLLOW_REFUSED : ADMIN_FOLLOW_AGAIN;
+}
+
+struct base_bytes admin_follow_site_refusal(const struct admin_follow_site *site)
+{
+    const struct wire_reason *reason = &site->trouble.reason;
+    return base_bytes_text(reason->code == WIRE_TROUBLE_SEE_LIMITS ? reason->arguments
+                                                                   : site->trouble.text);
 }
 
 int admin_follow_site_fail(const struct admin_follow_site *site)
 {
-    return site->trouble.reason.code != WIRE_TROUBLE_NONE
+    return wire_trouble_has_command(site->trouble.reason.code)
                ? admin_fail("%s", site->trouble.text)
                : admin_fail("%s; %s may say more", site->trouble.text, ADMIN_COMMAND("status"));
 }
@@ -64,7 +71,7 @@ static bool mark_change(struct admin_follow_site *site, const char *source, bool
         admin_settings_send(site->view, admin_change_loading(change));
     if (outcome.status != TORC_OK)
         return ADMIN_FAIL_LIKE(&site->trouble, &outcome.why);
-    ADMIN_FAIL_INTO(&site->trouble, "another command has changed the cluster's settings");
+    ADMIN_TROUBLE_INTO(&site->trouble, CLUSTER_RECONFIGURED);
     return begins ? settings->version == change.settings_version + 1
                   : !admin_follow_is_marked(site->view);
 }
@@ -88,7 +95,7 @@ static bool handle_open(struct admin_follow_site *site)
     if (site->torc == NULL)
         site->torc = admin_handle_open(&site->view->map, true /* is_loader */, TIMEOUT_MS);
     if (site->torc == NULL)
-        ADMIN_FAIL_INTO(&site->trouble, "the cluster cannot be reached");
+        ADMIN_TROUBLE_INTO(&site->trouble, CLUSTER_UNREACHED);
     return site->torc != NULL;
 }
 
@@ -134,9 +141,7 @@ enum admin_follow_outcome admin_follow_site_read(struct admin_follow_site *site)
     site->swaps = libtorc_reply_swaps(reply);
     torc_reply_free(reply);
     if (!is_read)
-        return ADMIN_FAIL_AS(
-            ADMIN_FOLLOW_STOPPED, &site->trouble,
-            "a later version of torc-admin has begun this import; use that version");
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &site->trouble, IMPORT_IS_NEWER);
     if (!is_absent)
         return ADMIN_FOLLOW_DONE;
     site->position = (struct admin_follow_position){.count = 0};
@@ -262,9 +267,7 @@ bool admin_follow_site_count_rows(struct admin_follow_site *site, uint64_t *ret_
         const struct admin_replica_report *status =
             admin_view_shard(view, view->map.groups[i].id).leader;
         if (status == NULL || !status->knows_keys)
-            return ADMIN_FAIL_INTO(&site->trouble,
-                                   "shard %u has no leader that knows the number of its keys",
-                                   view->map.groups[i].id);
+            return ADMIN_TROUBLE_INTO(&site->trouble, SHARD_UNCOUNTED, view->map.groups[i].id);
         count += status->keys;
     }
     *ret_count = count;
@@ -279,7 +282,6 @@ bool admin_follow_site_count_keys(struct admin_follow_site *site, uint64_t *ret_
         return false;
     enum torc_status status = libtorc_count_all_databases(site->torc, &options, ret_count);
     if (status != TORC_OK)
-        ADMIN_FAIL_INTO(&site->trouble, "the cluster's keys cannot be counted: %s",
-                        torc_status_text(status));
+        ADMIN_TROUBLE_INTO(&site->trouble, KEYS_UNCOUNTED, torc_status_text(status));
     return status == TORC_OK;
 }

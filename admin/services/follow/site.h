@@ -59,6 +59,8 @@ static inline bool admin_follow_site_has_recovered(const struct admin_follow_sit
 
 /* Fails as admin_fail does, with the trouble. One without advice gets that of `status`. */
 int admin_follow_site_fail(const struct admin_follow_site *site);
+/* After ADMIN_FOLLOW_REFUSED: returns the trouble without its advice, for a caller that has better advice. */
+struct base_bytes admin_follow_site_refusal(const struct admin_follow_site *site);
 void admin_follow_site_close(struct admin_follow_site *site);
 
 /* Sets the mark on an open cluster. `source` is the address, for people. */

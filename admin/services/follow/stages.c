@@ -44,13 +44,6 @@ void admin_follower_tell(struct follower *follower, enum admin_follow_phase phas
     admin_reporter_tell(follower->reporter, &progress);
 }
 
-static enum admin_follow_outcome note(struct follower *follower, enum admin_follow_outcome outcome,
-                                      const char *trouble)
-{
-    ADMIN_FAIL_INTO(&follower->site.trouble, "%s", trouble);
-    return outcome;
-}
-
 /* Returns the present position, with the follower's login and time. */
 static struct admin_follow_position position_next(const struct follower *follower)
 {
@@ -106,9 +99,8 @@ enum admin_follow_outcome admin_follower_claim(struct follower *follower)
         return ADMIN_FOLLOW_AGAIN;
     if (count > 0)
         return admin_follow_site_open_cluster(site)
-                   ? note(follower, ADMIN_FOLLOW_STOPPED,
-                          "clients have written keys meanwhile, so nothing was imported. Import "
-                          "into an empty cluster")
+                   ? ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &follower->site.trouble,
+                                      CLUSTER_WRITTEN)
                    : ADMIN_FOLLOW_AGAIN;
     for (size_t i = 0; i < next.count; i++)
         next.streams[i] = (struct admin_follow_stream){.stage = ADMIN_FOLLOW_CLAIMED,
@@ -157,11 +149,8 @@ static enum admin_follow_outcome resync(struct follower *follower, size_t index)
         primary->resync_count = 0;
     primary->resynced_ms = admin_now_ms();
     if (primary->resync_count == RESYNCS_MAX)
-        return ADMIN_FAIL_AS(
-            ADMIN_FOLLOW_STOPPED, &follower->site.trouble,
-            "the slots of %s have needed %d new snapshots. Raise repl-backlog-size on all "
-            "nodes, and run this command again",
-            follower->source.servers[index].name, RESYNCS_MAX);
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &follower->site.trouble, TOO_MANY_SNAPSHOTS,
+                                follower->source.servers[index].name, RESYNCS_MAX);
     next.streams[index] =
         (struct admin_follow_stream){.stage = ADMIN_FOLLOW_CLAIMED,
                                      .spool_id = primary->spool.spool_id,
@@ -176,10 +165,9 @@ static enum admin_follow_outcome source_watch(struct follower *follower)
     struct admin_follow_site *site = &follower->site;
     enum admin_follow_outcome outcome = ADMIN_FOLLOW_DONE;
     const uint64_t began_ms = admin_now_ms();
-    if (!admin_primaries_watch(&follower->source, &site->trouble)) {
-        ADMIN_APPEND(site->trouble.text, ". " ADMIN_FOLLOW_MIGRATION_ADVICE);
-        return ADMIN_FOLLOW_STOPPED;
-    }
+    if (!admin_primaries_watch(&follower->source, &site->trouble))
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &site->trouble, MIGRATION_STOPS,
+                                WIRE_CAUSE(site->trouble.reason));
     bool one_continues = false;
     for (size_t i = 0; i < site->position.count; i++) {
         admin_source_replica_state(follower->source.replicas[i], &follower->primaries[i].spool);
@@ -280,23 +268,19 @@ static enum admin_follow_outcome load(struct follower *follower)
     int code = snapshots_import(follower);
     follower->is_loaded = code == 0;
     if (code < 0)
-        return note(follower, ADMIN_FOLLOW_STOPPED,
-                    "the spool has lost its snapshot; " RESTART_ADVICE);
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &follower->site.trouble, SNAPSHOT_LOST);
     if (follower->has_foreign_key)
-        return note(follower, ADMIN_FOLLOW_STOPPED,
-                    "a snapshot shows that a slot has migrated. " ADMIN_FOLLOW_MIGRATION_ADVICE);
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &follower->site.trouble, SNAPSHOT_MIGRATED);
     if (code == 2) {
         follower->code = 2;
-        return note(follower, ADMIN_FOLLOW_STOPPED,
-                    "the snapshot cannot be imported. Follow the hints above, or leave keys out "
-                    "with --exclude PATTERN, and run this command again. If you change keys in the "
-                    "source, " RESTART_ADVICE);
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &follower->site.trouble, SNAPSHOT_REFUSED);
     }
     if (code != 0)
         return ++follower->load_count < LOADS_MAX
-                   ? note(follower, ADMIN_FOLLOW_AGAIN, "the snapshot is loaded once more")
-                   : note(follower, ADMIN_FOLLOW_STOPPED,
-                          "the snapshot is not loaded; run this command again");
+                   ? ADMIN_TROUBLE_AS(ADMIN_FOLLOW_AGAIN, &follower->site.trouble,
+                                      SNAPSHOT_REPEATED)
+                   : ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &follower->site.trouble,
+                                      SNAPSHOT_UNLOADED);
     /* A late copy of a record would undo a write of the stream. */
     return admin_follow_site_take(&follower->site);
 }
@@ -310,9 +294,7 @@ static enum admin_follow_outcome streams_begin(struct follower *follower)
     if (!admin_follow_site_count_keys(site, &keys) || !admin_follow_site_count_rows(site, &rows))
         return ADMIN_FOLLOW_AGAIN;
     if (keys != next.kept_keys + follower->snapshot_keys)
-        return note(follower, ADMIN_FOLLOW_STOPPED,
-                    "all keys of the snapshot were acknowledged, but the cluster has another "
-                    "number of keys; " RESTART_ADVICE);
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &follower->site.trouble, SNAPSHOT_MISCOUNTED);
     for (size_t i = 0; i < next.count; i++) {
         const struct admin_source_state *spool = &follower->primaries[i].spool;
         struct admin_follow_stream *stream = &next.streams[i];
@@ -402,9 +384,9 @@ static enum admin_follow_outcome apply(struct follower *follower)
 
 /* ---- Choosing the next step ---- */
 
-/* Reads the state of a spool, and empties a spool that the position has given up. Returns why the follower must stop, or
- * NULL. */
-static const char *spool_look(struct follower *follower, size_t index)
+/* Reads the state of a spool, and empties a spool that the position has given up. False: the follower must stop, and
+ * its trouble says why. */
+static bool spool_look(struct follower *follower, size_t index)
 {
     const struct admin_follow_stream *stream = &follower->site.position.streams[index];
     struct follower_primary *primary = &follower->primaries[index];
@@ -412,11 +394,11 @@ static const char *spool_look(struct follower *follower, size_t index)
     bool is_claimed = stream->stage == ADMIN_FOLLOW_CLAIMED;
     admin_source_replica_state(follower->source.replicas[index], spool);
     if (is_claimed && stream->spool_id == 0 && primary->has_begun)
-        return "another command has restarted the import";
+        return ADMIN_TROUBLE_INTO(&follower->site.trouble, IMPORT_RESTARTED);
     if (!is_claimed && stream->spool_id != spool->spool_id)
-        return "another command has taken the import over";
+        return ADMIN_TROUBLE_INTO(&follower->site.trouble, IMPORT_TAKEN);
     if (!is_claimed && admin_follow_site_has_recovered(&follower->site))
-        return "`torc-admin recover` may have lost writes of this import; " RESTART_ADVICE;
+        return ADMIN_TROUBLE_INTO(&follower->site.trouble, IMPORT_RECOVERED);
     primary->has_begun |= !is_claimed;
     if (is_claimed && stream->spool_id != 0 && stream->spool_id == spool->spool_id) {
         admin_primaries_refetch(&follower->source, index);
@@ -426,9 +408,9 @@ static const char *spool_look(struct follower *follower, size_t index)
     bool needs_receiver =
         is_claimed || (stream->stage == ADMIN_FOLLOW_LOADING && !follower->is_loaded);
     if (!needs_receiver || !spool->has_failed || awaits_resync(follower, index))
-        return NULL;
+        return true;
     follower->site.needs_restart = spool->needs_snapshot;
-    return spool->trouble.text;
+    return ADMIN_FAIL_LIKE(&follower->site.trouble, &spool->trouble);
 }
 
 /* Snapshots are loaded together, so that one sweep and one count serve all of them. */
@@ -453,11 +435,10 @@ static enum admin_follow_outcome step(struct follower *follower)
         position->count != follower->source.layout.count ||
         position->layout_checksum != follower->source.layout.checksum ||
         !admin_exclusions_cover(exclusions, &position->exclusions))
-        return note(follower, ADMIN_FOLLOW_STOPPED, "another command has restarted the import");
+        return ADMIN_TROUBLE_AS(ADMIN_FOLLOW_STOPPED, &follower->site.trouble, IMPORT_RESTARTED);
     for (size_t i = 0; i < position->count; i++) {
-        const char *trouble = spool_look(follower, i);
-        if (trouble != NULL)
-            return note(follower, ADMIN_FOLLOW_STOPPED, trouble);
+        if (!spool_look(follower, i))
+            return ADMIN_FOLLOW_STOPPED;
     }
     if (!admin_exclusions_cover(&position->exclusions, exclusions))
         return exclusions_widen(follower);

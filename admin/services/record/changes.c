@@ -187,11 +187,8 @@ static enum admin_step snapshot_read(struct recorder_changes *changes)
         return step;
     for (size_t at = 0; at < try->snapshot->shard_count; at++) {
         if (try->snapshot->shards[at].journal.history != map->settings.history.id)
-            return ADMIN_FAIL_AS(
-                ADMIN_FAILED, admin_if_first(try->failure),
-                "shard %u has not begun its journal yet; it may still count its rows "
-                "after an upgrade",
-                try->snapshot->shards[at].id);
+            return ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(try->failure), NO_JOURNAL,
+                                    try->snapshot->shards[at].id);
     }
     recorder_gaps_begin(&changes->gaps, try->snapshot, try->before, try->next_group, map);
     pass_begin(changes);

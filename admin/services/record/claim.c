@@ -46,13 +46,9 @@ static bool cluster_fits(const struct cluster_map *map, const struct admin_histo
 {
     if (head->number != 0 && (memcmp(head->cluster, map->cluster.bytes, WIRE_ID_SIZE) != 0 ||
                               head->vnode_bits != map->vnode_bits))
-        ADMIN_FAIL_INTO(admin_if_first(failure),
-                        "the archive has the history of another cluster. Give each "
-                        "cluster an archive of its own");
+        ADMIN_TROUBLE_INTO(admin_if_first(failure), ARCHIVE_FOREIGN);
     else if (admin_history_recoveries(head->recovery) > map->recovery.ended)
-        ADMIN_FAIL_INTO(admin_if_first(failure),
-                        "the archive has points from after a recovery that these nodes "
-                        "have missed. Name the nodes of the recovered cluster");
+        ADMIN_TROUBLE_INTO(admin_if_first(failure), ARCHIVE_RECOVERED);
     return failure->text[0] == '\0';
 }
 
@@ -93,20 +89,17 @@ static enum admin_step history_begin(struct recorder_claim *claim, struct record
     const struct cluster_map *map = context->client.map;
     const struct admin_recorder_config *config = &context->config;
     if (!is_lost && (claim->stop_version != 0 || !config->may_begin)) {
-        ADMIN_FAIL_INTO(admin_if_first(failure), "the history was stopped");
+        ADMIN_TROUBLE_INTO(admin_if_first(failure), HISTORY_STOPPED);
         return end_with(context, ADMIN_RECORDER_STOPPED);
     }
     if (map->recovery.begun != map->recovery.ended)
-        return ADMIN_FAIL_AS(ADMIN_WAITS, admin_if_first(failure), "a recovery has not ended");
+        return ADMIN_TROUBLE_AS(ADMIN_WAITS, admin_if_first(failure), AWAITS_RECOVERY);
     if (cluster_map_is_loading(map) && !config->is_for_switch)
-        return ADMIN_FAIL_AS(ADMIN_WAITS, admin_if_first(failure),
-                             "the history begins when the cluster is open to clients. It is a "
-                             "standby, or a restore or an import has not ended");
+        return ADMIN_TROUBLE_AS(ADMIN_WAITS, admin_if_first(failure), HISTORY_AWAITS_OPENING);
     /* The history may begin and be stopped before this recorder sees another map. */
     stop_expect(claim, map);
     history_set(context, claim->history, config->archive);
-    return ADMIN_FAIL_AS(ADMIN_WAITS, admin_if_first(failure),
-                         "the cluster map does not have the history yet");
+    return ADMIN_TROUBLE_AS(ADMIN_WAITS, admin_if_first(failure), HISTORY_AWAITS_MAP);
 }
 
 enum admin_step recorder_claim_check(struct recorder_claim *claim, struct recorder_context *context,
@@ -122,17 +115,13 @@ enum admin_step recorder_claim_check(struct recorder_claim *claim, struct record
     if (history == 0)
         return history_begin(claim, context, is_lost, failure);
     if (history != claim->history && context->status.has_history && !is_lost) {
-        ADMIN_FAIL_INTO(admin_if_first(failure),
-                        "the history was stopped, and another one has begun");
+        ADMIN_TROUBLE_INTO(admin_if_first(failure), HISTORY_REPLACED);
         return end_with(context, ADMIN_RECORDER_STOPPED);
     }
     /* With the same name, an earlier recorder has begun the history, and has ended before its first point. */
     if (history != claim->history && history != head->history &&
         strcmp(settings->archive, context->config.archive) != 0) {
-        ADMIN_FAIL_INTO(admin_if_first(failure),
-                        "the cluster has a history in another archive, %s. Name that archive, or "
-                        "end that history with %s",
-                        settings->archive, ADMIN_COMMAND("history stop"));
+        ADMIN_TROUBLE_INTO(admin_if_first(failure), OTHER_ARCHIVE, settings->archive);
         return end_with(context, ADMIN_RECORDER_REFUSED);
     }
     claim->history = history;
@@ -142,8 +131,6 @@ enum admin_step recorder_claim_check(struct recorder_claim *claim, struct record
     if (!cluster_map_is_loading(map) && !context->config.is_for_switch)
         settings_follow(claim, context);
     if (cluster_map_is_loading(map) && !node_mark_allows_holds(settings->mark))
-        return ADMIN_FAIL_AS(ADMIN_WAITS, admin_if_first(failure),
-                             "a restore or an import has not ended. The next point will have "
-                             "all its keys");
+        return ADMIN_TROUBLE_AS(ADMIN_WAITS, admin_if_first(failure), HISTORY_AWAITS_LOAD);
     return ADMIN_DONE;
 }

@@ -29,8 +29,7 @@ enum admin_step recorder_commit_store(struct recorder_commit *commit,
     } else if (job->kind == ADMIN_RECORD_GET &&
                !base_bytes_equal(base_builder_bytes(&job->bytes), bytes)) {
         context->status.end = ADMIN_RECORDER_OVERTAKEN;
-        step = ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
-                             "another recorder writes to this archive");
+        step = ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(failure), OTHER_RECORDER);
     }
     recorder_job_drop(context, last);
     return step;

@@ -39,17 +39,18 @@ void recorder_damage_inherit(struct recorder_damage *damage)
 {
     TORC_ASSERT(!damage->is_healing);
     damage->is_healing = true;
-    damage->cause = admin_text("the archive's newest point cannot be read");
+    damage->cause = WIRE_REASON(POINT_UNREADABLE);
 }
 
-static void healing_begin(struct recorder_damage *damage, const char *cause)
+static void healing_begin(struct recorder_damage *damage, struct wire_reason cause)
 {
     if (damage->is_healing)
         return;
     damage->is_healing = true;
-    damage->cause = admin_text("%s", cause);
+    damage->cause = cause;
     recorder_note(damage->context, "history_archive_damaged", true,
-                  "%s. The recorder takes new images of the vnodes that need this object", cause);
+                  "%s. The recorder takes new images of the vnodes that need this object",
+                  cause.text);
 }
 
 /* A restore reads all points from the oldest image on. So a bad point, or a bad object of its changes, makes the earlier
@@ -80,7 +81,7 @@ static void round_take(struct recorder_damage *damage, const struct admin_histor
     /* A healing that has ended since the round began knows of later damage than the round. */
     if (damage->verdict.healed_point <= round->newest) {
         if (round->has_lost_points && round->sound_from_ms == 0)
-            healing_begin(damage, round->text);
+            healing_begin(damage, WIRE_REASON(QUOTED, round->text));
         else if (round->kind == ADMIN_FOUND_ALL)
             damage->verdict.sound_from_ms = round->has_lost_points ? round->sound_from_ms : 0;
     }
@@ -111,15 +112,15 @@ void recorder_damage_take(struct recorder_damage *damage, const struct admin_his
     case ADMIN_FOUND_DAMAGE:
         culprit_take(damage, state, &finding->culprit);
         if (harm_count(damage, state))
-            healing_begin(damage, finding->text);
+            healing_begin(damage, WIRE_REASON(QUOTED, finding->text));
         break;
     case ADMIN_FOUND_UNREADABLE:
-        damage->refusal = admin_text("%s", finding->text);
+        damage->refusal = WIRE_REASON(QUOTED, finding->text);
         recorder_note(damage->context, "history_not_verified", true,
                       "the archive cannot be read back: %s", finding->text);
         break;
     case ADMIN_FOUND_READABLE:
-        damage->refusal.text[0] = '\0';
+        damage->refusal = (struct wire_reason){};
         break;
     case ADMIN_FOUND_NEWEST:
     case ADMIN_FOUND_ALL:
@@ -141,7 +142,7 @@ void recorder_damage_recorded(struct recorder_damage *damage,
     }
     /* A burst that began before a lost point may list its images after the loss was found. */
     if (harm_count(damage, state)) {
-        healing_begin(damage, "a point that new images need is damaged or missing");
+        healing_begin(damage, WIRE_REASON(POINT_DAMAGED));
     } else if (damage->is_healing && state->head.vnodes_missing == 0) {
         damage->is_healing = false;
         damage->verdict.healed_point = state->head.number;
@@ -167,6 +168,6 @@ void recorder_damage_report(const struct recorder_damage *damage, struct admin_t
         report->oldest_ms = damage->verdict.sound_from_ms;
     if (damage->is_healing)
         report->point = report->point_ms = report->oldest_ms = 0;
-    if (report->trouble[0] == '\0')
-        report->trouble = damage->is_healing ? damage->cause.text : damage->refusal.text;
+    if (report->reason.code == WIRE_TROUBLE_NONE)
+        report->reason = damage->is_healing ? damage->cause : damage->refusal;
 }

@@ -23,8 +23,8 @@ struct recorder_damage { /* Set `context`, and all else to zero. */
     uint64_t verified_us, damaged_count;
     uint64_t
         inherited_age_ms; /* An earlier recorder ended that round so long before `verified_us`. */
-    struct admin_text cause;   /* That of the healing. */
-    struct admin_text refusal; /* Why the store cannot be read. "": it can. */
+    struct wire_reason cause;   /* That of the healing. */
+    struct wire_reason refusal; /* Why the store cannot be read. All zero: it can. */
 };
 
 void recorder_damage_fini(struct recorder_damage *damage);

@@ -4,7 +4,7 @@
 #include "admin/data/points/settings.h"
 #include "lib/base/mutant.h"
 
-static void gap_add(struct recorder_gaps *gaps, uint32_t vnode, struct wire_sentence reason)
+static void gap_add(struct recorder_gaps *gaps, uint32_t vnode, enum wire_trouble reason)
 {
     if (gaps->snapshot->vnodes[vnode].has_gap)
         return;
@@ -32,13 +32,9 @@ static void journals_judge(struct recorder_gaps *gaps)
         if (snapshot->vnodes[vnode].has_gap)
             continue;
         if (!snapshot->shards[snapshot->vnodes[vnode].shard_at].is_covered)
-            gap_add(gaps, vnode,
-                    WIRE_PLAIN("a journal has dropped changes, because it has reached its share of "
-                               "--journal-size, a disk is nearly full, or the archive has lost its "
-                               "newest points"));
+            gap_add(gaps, vnode, WIRE_TROUBLE_GAP_OF_JOURNAL);
         else if (has_moved(gaps, vnode) && !TORC_MUTANT(HISTORY_OVERFLOW_IGNORED))
-            gap_add(gaps, vnode,
-                    WIRE_PLAIN("they have moved, and a shard's journal is incomplete or gone"));
+            gap_add(gaps, vnode, WIRE_TROUBLE_GAP_OF_MOVE);
     }
 }
 
@@ -101,13 +97,13 @@ void recorder_gaps_begin(struct recorder_gaps *gaps, struct cut_snapshot *snapsh
     bool has_recovered = admin_history_recoveries(before->head.recovery) != map->recovery.ended;
     if (gaps->is_first || (has_recovered && !TORC_MUTANT(HISTORY_NO_GAP_AFTER_RECOVER))) {
         for (uint32_t vnode = 0; vnode < cut_vnode_count(snapshot); vnode++)
-            gap_add(gaps, vnode, WIRE_PLAIN("the cluster was recovered from a lost majority"));
+            gap_add(gaps, vnode, WIRE_TROUBLE_GAP_OF_RECOVERY);
         return;
     }
     positions_find(gaps, next_group, map);
     if (gaps->has_shorter_journal && !has_recovered) {
         for (uint32_t vnode = 0; vnode < cut_vnode_count(snapshot); vnode++)
-            gap_add(gaps, vnode, WIRE_PLAIN("the cluster has gone back in time"));
+            gap_add(gaps, vnode, WIRE_TROUBLE_GAP_OF_REWIND);
     }
     journals_judge(gaps);
 }
@@ -115,7 +111,7 @@ void recorder_gaps_begin(struct recorder_gaps *gaps, struct cut_snapshot *snapsh
 void recorder_gaps_give_up(struct recorder_gaps *gaps, uint32_t first_vnode)
 {
     for (uint32_t vnode = first_vnode; vnode < cut_vnode_count(gaps->snapshot); vnode++)
-        gap_add(gaps, vnode, WIRE_PLAIN("so many keys have changed that new images cost less"));
+        gap_add(gaps, vnode, WIRE_TROUBLE_GAP_IS_CHEAPER);
 }
 
 /* The hash of a row includes the id of its shard, so the checksums of two owners cannot be compared. */
@@ -136,7 +132,7 @@ void recorder_gaps_finish(struct recorder_gaps *gaps)
             continue;
         now->has_mismatch = true;
         gaps->mismatch_count++;
-        gap_add(gaps, vnode, wire_sentence_of(WIRE_TROUBLE_SUMS_DIFFER));
+        gap_add(gaps, vnode, WIRE_TROUBLE_SUMS_DIFFER);
     }
 }
 

@@ -16,7 +16,7 @@ struct recorder_gaps {
     bool has_shorter_journal; /* A journal ends before the position of the last point. */
     bool has_lost_journal;    /* A shard has gone before a point had it closed. */
     uint32_t count, mismatch_count;
-    struct wire_sentence reason; /* That of the first gap. */
+    enum wire_trouble reason; /* That of the first gap. */
 };
 
 /* Finds where each journal must be read from, and the gaps that follow from that. `next_group` is the field of the

@@ -1,7 +1,5 @@
 #include "admin/services/record/progress.h"
 
-#include "admin/cli/command.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -45,14 +43,14 @@ static void gaps_tell(struct recorder_progress *progress, const struct admin_his
                       const struct recorder_gaps *gaps)
 {
     struct recorder_context *context = progress->context;
-    bool is_repeated = progress->gap_reason.text == gaps->reason.text;
-    progress->gap_reason = gaps->count > 0 && !gaps->is_first ? gaps->reason : WIRE_PLAIN(NULL);
-    progress->has_lasting_gaps = is_repeated && progress->gap_reason.text != NULL;
+    bool is_repeated = progress->gap_reason == gaps->reason;
+    progress->gap_reason = gaps->count > 0 && !gaps->is_first ? gaps->reason : WIRE_TROUBLE_NONE;
+    progress->has_lasting_gaps = is_repeated && progress->gap_reason != WIRE_TROUBLE_NONE;
     if (gaps->is_first)
         recorder_note(context, "history_begun", false, "point %" PRIu64 " begins the history%s",
                       head->number,
                       head->vnodes_missing > 0 ? "; the recorder now reads all keys" : "");
-    if (progress->gap_reason.text == NULL)
+    if (progress->gap_reason == WIRE_TROUBLE_NONE)
         return;
     context->status.gaps += gaps->count;
     context->status.mismatches += gaps->mismatch_count;
@@ -62,7 +60,7 @@ static void gaps_tell(struct recorder_progress *progress, const struct admin_his
     progress->is_known_complete = false;
     recorder_note(context, "history_gap", true,
                   "at point %" PRIu64 ", %u vnodes need a new image: %s", head->number, gaps->count,
-                  admin_sentence(gaps->reason).text);
+                  admin_trouble(gaps->reason).text);
 }
 
 const char *recorder_progress_cause(struct recorder_progress *progress,
@@ -130,21 +128,18 @@ static const char *phase_of(const struct recorder_progress *progress,
     return images->burst != NULL ? "recording, and reading images" : "recording";
 }
 
-static void trouble_report(const struct recorder_progress *progress,
-                           const struct admin_history_head *head,
-                           const struct recorder_images *images, struct admin_tool_report *report)
+/* Only the failures of the archive have no code. */
+static struct wire_reason reason_of(const struct recorder_progress *progress,
+                                    const struct admin_history_head *head,
+                                    const struct recorder_images *images)
 {
-    report->trouble = "";
-    if (is_in_trouble(progress)) {
-        report->trouble = progress->context->status.failure.text;
-        report->reason = progress->context->status.failure.reason;
-    } else if (progress->has_lasting_gaps) {
-        report->trouble = progress->gap_reason.text;
-        report->reason.code = progress->gap_reason.code;
-    } else if (head->vnodes_missing > 0 || progress->damage->is_healing) {
-        report->trouble = images->failure.text;
-        report->reason = images->failure.reason;
-    }
+    if (is_in_trouble(progress))
+        return ADMIN_REASON_OR(&progress->context->status.failure, ARCHIVE_FAILS);
+    if (progress->has_lasting_gaps)
+        return wire_reason_of(progress->gap_reason, "");
+    if (head->vnodes_missing > 0 || progress->damage->is_healing)
+        return ADMIN_REASON_OR(&images->failure, ARCHIVE_FAILS);
+    return (struct wire_reason){};
 }
 
 void recorder_progress_report(struct recorder_progress *progress,
@@ -159,6 +154,7 @@ void recorder_progress_report(struct recorder_progress *progress,
     if (context->client.now_us >= progress->report_at_us) {
         struct admin_tool_report report = {.kind = ADMIN_TOOL_RECORDER,
                                            .phase = phase_of(progress, images),
+                                           .reason = reason_of(progress, head, images),
                                            .interval_ms = context->config.interval_ms,
                                            .point = head->last_complete,
                                            .point_ms = head->last_complete_ms,
@@ -168,7 +164,6 @@ void recorder_progress_report(struct recorder_progress *progress,
                                                                  : head->vnodes_missing,
                                            .keep_ms = progress->keep_ms,
                                            .is_superseded = context->status.is_superseded};
-        trouble_report(progress, head, images, &report);
         recorder_damage_report(progress->damage, &report);
         cut_tell_report(&context->client, &report);
         progress->report_at_us = context->client.now_us + REPORT_US;

@@ -24,7 +24,7 @@ struct recorder_progress { /* Set `context`, `damage` and `failing_us`, and all 
     uint64_t oldest_ms, keep_ms;
     /* Set by the recorder: what a try does that takes long. NULL: none does. */
     const char *slow_phase;
-    struct wire_sentence gap_reason; /* That of the last point. The text NULL: it has no gap. */
+    enum wire_trouble gap_reason; /* That of the last point. NONE: it has no gap. */
     bool has_lasting_gaps;
     uint64_t tell_gap_at_us;
     bool is_known_complete; /* The operator knows that points are complete. */

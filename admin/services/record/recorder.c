@@ -478,7 +478,7 @@ void admin_recorder_receive(struct admin_recorder *recorder, const struct wire_e
         return;
     if (envelope->type == WIRE_TYPE_DENIED) {
         context->status.end = ADMIN_RECORDER_REFUSED;
-        ADMIN_FAIL_INTO(&context->status.failure, "%s", answer.text);
+        ADMIN_TROUBLE_INTO(&context->status.failure, QUOTED, answer.text);
     } else if (envelope->type == WIRE_TYPE_ACCESS) {
         recorder_users_take(&recorder->users, envelope->payload);
     } else if (!cut_readers_receive(&context->client, envelope, body)) {
@@ -531,7 +531,7 @@ void admin_recorder_saw_point(struct admin_recorder *recorder, uint64_t number)
     if (status->end != ADMIN_RECORDER_RUNS || number <= recorder->newest + 1)
         return;
     status->end = ADMIN_RECORDER_OVERTAKEN;
-    ADMIN_FAIL_INTO(&status->failure, "another recorder writes to this archive");
+    ADMIN_TROUBLE_INTO(&status->failure, OTHER_RECORDER);
 }
 
 struct admin_history_written admin_recorder_written(const struct admin_recorder *recorder,

@@ -171,7 +171,8 @@ static void trouble_report(struct service *service)
 {
     const struct admin_tool_report report = {.kind = ADMIN_TOOL_RECORDER,
                                              .phase = "waiting for the archive",
-                                             .trouble = service->failure.text,
+                                             .reason =
+                                                 ADMIN_REASON_OR(&service->failure, ARCHIVE_FAILS),
                                              .interval_ms = service->order->interval_ms};
     if (service->order->ret_single == NULL &&
         strcmp(service->map.settings.archive, service->name) == 0)

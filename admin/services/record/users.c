@@ -12,8 +12,7 @@ enum admin_step recorder_users_fetch(struct recorder_users *users, struct record
         return ADMIN_DONE;
     if (context->client.now_us >= users->ask_at_us) {
         if (++users->ask_count % ASKS_PER_TRY == 0)
-            return ADMIN_FAIL_AS(ADMIN_FAILED, admin_if_first(failure),
-                                 "no node has sent the users");
+            return ADMIN_TROUBLE_AS(ADMIN_FAILED, admin_if_first(failure), USERS_UNSENT);
         cut_ask_users(&context->client, map->nodes[users->ask_count % map->node_count].id,
                       users->version);
         users->ask_at_us = context->client.now_us + ASK_INTERVAL_US;

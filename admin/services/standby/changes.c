@@ -12,8 +12,8 @@ enum { STEP_SIZE = 64 << 20, STEP_POINTS_MAX = 2000 };
 
 static bool fail_spool(struct admin_loader *loader, const struct admin_standby_spool *spool)
 {
-    return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "the spool: %s",
-                           spool->objects->failure.text);
+    return ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, STANDBY_SPOOL_FAILS,
+                              spool->objects->failure.text);
 }
 
 static bool items_load(struct admin_loader *loader, struct base_bytes items)
@@ -33,7 +33,7 @@ static bool items_load(struct admin_loader *loader, struct base_bytes items)
         cursor = 0;
     }
     return items.size == 0 ||
-           admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "the spool is damaged");
+           ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, STANDBY_SPOOL_DAMAGED);
 }
 
 /* Shards that were further get the older changes again, so they go back to the spool's base. */
@@ -106,8 +106,7 @@ static bool on_point(void *context, const struct admin_history_point *point)
         return false;
     if (head->number == copy->target + 1 && head->previous != loader->standby.position.checksum) {
         admin_history_state_fini(&loader->state); /* So the next step looks for the target again. */
-        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
-                               "the archive's next point does not follow that of the standby");
+        return ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, POINT_UNRELATED);
     }
     return loader_breathe(loader);
 }

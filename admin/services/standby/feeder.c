@@ -34,7 +34,7 @@ struct shard {
     uint64_t due_ms;
     bool is_silent;            /* The last copy has no answer so far. */
     uint64_t waiting_since_ms; /* BASE_NEVER: it waits for nothing. */
-    struct wire_sentence obstacle;
+    enum wire_trouble obstacle;
     uint64_t clock, clock_ms; /* The last reading of its clock, and when that came. */
     bool is_asked;
     struct base_builder position;
@@ -199,7 +199,7 @@ static void request_make(struct admin_feeder *feeder, struct shard *shard, uint6
     shard->is_silent = false;
     if (shard->waiting_since_ms == BASE_NEVER) {
         shard->waiting_since_ms = now_ms;
-        shard->obstacle = WIRE_PLAIN("has no leader that answers");
+        shard->obstacle = WIRE_TROUBLE_FEED_NO_LEADER;
     }
 }
 
@@ -247,31 +247,30 @@ uint64_t admin_feeder_tick(struct admin_feeder *feeder, bool flushes, uint64_t n
 
 /* ---- Answers ---- */
 
-static const struct admin_feeder_failure
-    no_failure = {.status = ADMIN_FEEDER_OK},
-    replaced = {ADMIN_FEEDER_REPLACED, .why.text = "has other settings by now"},
-    too_large = {ADMIN_FEEDER_TOO_LARGE,
-                 .why.text = "refuses a row that is larger than request_size_max"},
-    miscounted = {ADMIN_FEEDER_COUNT_DIFFERS,
-                  .why.text =
-                      "has another number of rows than the point; it gets its images again"};
+static const struct admin_feeder_failure no_failure = {.status = ADMIN_FEEDER_OK},
+                                         replaced = {ADMIN_FEEDER_REPLACED,
+                                                     .why = WIRE_TROUBLE_FEED_REPLACED},
+                                         too_large = {ADMIN_FEEDER_TOO_LARGE,
+                                                      .why = WIRE_TROUBLE_FEED_TOO_LARGE},
+                                         miscounted = {ADMIN_FEEDER_COUNT_DIFFERS,
+                                                       .why = WIRE_TROUBLE_FEED_MISCOUNTED};
 
-static struct admin_feeder_failure refused(struct wire_sentence why)
+static struct admin_feeder_failure refused(enum wire_trouble why)
 {
     return (struct admin_feeder_failure){ADMIN_FEEDER_REFUSED, .why = why};
 }
 
-static struct wire_sentence outcome_sentence(uint64_t outcome)
+static enum wire_trouble outcome_trouble(uint64_t outcome)
 {
     switch (outcome) {
     case SHARD_LOAD_INVALID:
-        return WIRE_PLAIN("finds a row of the archive invalid");
+        return WIRE_TROUBLE_FEED_INVALID;
     case SHARD_LOAD_NOT_OWNED:
-        return WIRE_PLAIN("has given a vnode away");
+        return WIRE_TROUBLE_FEED_NOT_OWNED;
     case SHARD_LOAD_HAS_HISTORY:
-        return wire_sentence_of(WIRE_TROUBLE_STANDBY_HAS_HISTORY);
+        return WIRE_TROUBLE_STANDBY_HAS_HISTORY;
     default:
-        return WIRE_PLAIN("gives an unknown answer; use the torc-admin of the nodes' version");
+        return WIRE_TROUBLE_FEED_UNKNOWN;
     }
 }
 
@@ -280,20 +279,19 @@ static struct admin_feeder_failure result_take(struct admin_feeder *feeder, stru
                                                const struct wire_result *result, uint64_t now_ms)
 {
     if (result->kind != WIRE_RESULT_BYTES || result->number > shard->items_size)
-        return refused(outcome_sentence(UINT64_MAX));
+        return refused(outcome_trouble(UINT64_MAX));
     if (result->version == SHARD_LOAD_REPLACED)
         return replaced;
     if (result->version == SHARD_LOAD_COUNT_DIFFERS)
         return miscounted;
     if (result->version == SHARD_LOAD_EARLY) {
-        shard->obstacle =
-            WIRE_PLAIN("has not applied the settings, or still counts its rows after an upgrade");
+        shard->obstacle = WIRE_TROUBLE_FEED_EARLY;
         request_make(feeder, shard, now_ms);
         shard->due_ms = now_ms + RETRY_MS;
         return no_failure;
     }
     if (result->version != SHARD_LOAD_GOES_ON)
-        return refused(outcome_sentence(result->version));
+        return refused(outcome_trouble(result->version));
     if (shard->is_asked) {
         shard->position.size = 0;
         base_builder_append(&shard->position, result->bytes);
@@ -313,14 +311,14 @@ static struct admin_feeder_failure result_take(struct admin_feeder *feeder, stru
 static struct admin_feeder_failure refusal_of(uint32_t status)
 {
     if (status == TORC_FULL)
-        return refused(wire_sentence_of(WIRE_TROUBLE_STANDBY_DISK_FULL));
+        return refused(WIRE_TROUBLE_STANDBY_DISK_FULL);
     if (status == TORC_DENIED)
-        return refused(WIRE_PLAIN("refuses this key; a standby needs one with the role admin"));
+        return refused(WIRE_TROUBLE_FEED_DENIED);
     if (status == TORC_TOO_LARGE)
         return too_large;
     if (status == TORC_LOADING)
         return replaced;
-    return refused(WIRE_PLAIN("refuses the request; use the torc-admin of the nodes' version"));
+    return refused(WIRE_TROUBLE_FEED_REFUSED);
 }
 
 static void redirect(const struct admin_feeder *feeder, struct shard *shard, uint32_t leader,
@@ -353,7 +351,7 @@ static void answer_take(struct admin_feeder *feeder, struct shard *shard,
         if (answer->status == WIRE_TOO_EARLY)
             feeder->lifetime_ms = LIFETIME_MIN_MS;
         if (answer->status == WIRE_BUSY && answer->detail >= WIRE_BUSY_KEY)
-            shard->obstacle = wire_sentence_of(WIRE_TROUBLE_STANDBY_LOCKED);
+            shard->obstacle = WIRE_TROUBLE_STANDBY_LOCKED;
         else if (answer->status == WIRE_BUSY) /* The leader works, and only asks for less. */
             shard->waiting_since_ms = now_ms;
         shard->is_silent = false;

@@ -39,7 +39,7 @@ enum admin_feeder_status {
 struct admin_feeder_failure {
     enum admin_feeder_status status;
     size_t shard_at;
-    struct wire_sentence why; /* Words that follow "shard N" (static memory). */
+    enum wire_trouble why; /* Its only argument is the shard's id. */
 };
 
 struct admin_feeder; /* Opaque. */

@@ -57,7 +57,7 @@ static void images_log(struct admin_site *site)
     struct follower *follower = (struct follower *)site;
     const struct admin_standby *standby = site->standby;
     if (standby->images_done > 0) /* The step may take hours, and the last failure is over. */
-        site->trouble = "";
+        site->reason = (struct wire_reason){};
     if (standby->images_total == 0 || admin_now_ms() - follower->images_logged_ms < IMAGES_LOG_MS)
         return;
     follower->images_logged_ms = admin_now_ms();
@@ -91,46 +91,38 @@ static void show(struct follower *follower, const char *phase, const char *troub
 }
 
 /* Also tells the nodes, unless the cluster is no standby: its nodes would only raise an alarm. */
-static void tell(struct follower *follower, const char *phase, const char *trouble,
-                 struct wire_reason reason)
+static void tell(struct follower *follower, const char *phase, struct wire_reason reason)
 {
-    show(follower, phase, trouble);
+    show(follower, phase, admin_worded(reason).text);
     if (!follower->was_standby)
         return;
     follower->site.phase = phase;
-    follower->site.trouble = follower->trouble.text;
     follower->site.reason = reason;
 }
 
-static int rest(struct follower *follower, const char *phase, const char *trouble, uint64_t wait_ms)
+static int rest(struct follower *follower, const char *phase, enum wire_trouble trouble,
+                uint64_t wait_ms)
 {
     TORC_ASSERT(follower->was_standby);
-    tell(follower, phase, trouble, (struct wire_reason){0});
+    tell(follower, phase, wire_reason_of(trouble, ""));
     admin_site_wait(&follower->site, wait_ms);
     return GOES_ON;
 }
 
-static int retry(struct follower *follower, const struct admin_error *failure)
+static int retry(struct follower *follower, struct wire_reason reason)
 {
-    tell(follower, "waiting", failure->text, failure->reason);
+    tell(follower, "waiting", reason);
     admin_site_wait_next(&follower->site, &follower->retry);
     return GOES_ON;
 }
 
-static int retry_for(struct follower *follower, enum wire_trouble trouble)
-{
-    const struct admin_error failure = admin_error_of(trouble);
-    return retry(follower, &failure);
-}
-
 static int retry_loading(struct follower *follower)
 {
-    return retry(follower, admin_loader_error(follower->site.loader));
+    return retry(follower,
+                 ADMIN_REASON_OR(admin_loader_error(follower->site.loader), STANDBY_UNCHANGED));
 }
 
 /* ---- Becoming a standby ---- */
-
-#define NO_POINT "the archive has no point yet; `history record` stores them"
 
 static int ask(struct follower *follower, const struct admin_history_head *head, uint64_t keys)
 {
@@ -161,9 +153,9 @@ static int check(struct follower *follower)
     const struct cluster_map *map = &site->view.map;
     struct admin_history_head head;
     if (site->input.reader == NULL || !admin_site_newest(site, &head))
-        return retry(follower, &site->archive_failure);
+        return retry(follower, ADMIN_REASON_OR(&site->archive_failure, ARCHIVE_FAILS));
     if (head.number == 0)
-        return retry(follower, &(struct admin_error){.text = NO_POINT});
+        return retry(follower, WIRE_REASON(ARCHIVE_EMPTY));
     enum admin_loader_status status = admin_loader_check(site->loader, &head);
     if (status == ADMIN_LOADER_UNFIT)
         return admin_refuse("%s", admin_loader_failure(site->loader));
@@ -174,9 +166,9 @@ static int check(struct follower *follower)
         return GOES_ON;
     uint64_t keys = admin_site_key_count(site);
     if (keys == UINT64_MAX)
-        return retry_for(follower, WIRE_TROUBLE_STANDBY_NO_LEADER);
+        return retry(follower, WIRE_REASON(STANDBY_NO_LEADER));
     if (admin_map_moves_left(site->view.status.map) > 0)
-        return retry_for(follower, WIRE_TROUBLE_STANDBY_MOVES);
+        return retry(follower, WIRE_REASON(STANDBY_MOVES));
     if ((keys > 0 || map->settings.history.id != 0) && !site->input.may_replace) {
         if (ask(follower, &head, keys) != GOES_ON)
             return 2;
@@ -184,7 +176,7 @@ static int check(struct follower *follower)
     }
     if (follower->was_standby && cluster_map_is_superseded(map) &&
         admin_history_end(&site->view) != 0)
-        return retry(follower, admin_said_error());
+        return retry(follower, ADMIN_REASON_OR(admin_said_error(), STANDBY_UNCHANGED));
     if (follower->was_standby) {
         site->input.has_own_keys = keys > 0;
         follower->has_checked = site->input.may_replace = true;
@@ -193,7 +185,7 @@ static int check(struct follower *follower)
     /* A client may write until the mark is set, so the keys are counted again after that. */
     return admin_history_end(&site->view) == 0 && admin_site_mark(site) == 0
                ? GOES_ON
-               : retry(follower, admin_said_error());
+               : retry(follower, ADMIN_REASON_OR(admin_said_error(), STANDBY_UNCHANGED));
 }
 
 /* ---- Following ---- */
@@ -226,8 +218,9 @@ static int load(struct follower *follower)
     if (status == ADMIN_LOADER_FOREIGN)
         return check(follower);
     if (status == ADMIN_LOADER_FAILED)
-        return site->input.reader == NULL ? retry(follower, &site->archive_failure)
-                                          : retry_loading(follower);
+        return site->input.reader == NULL
+                   ? retry(follower, ADMIN_REASON_OR(&site->archive_failure, ARCHIVE_FAILS))
+                   : retry_loading(follower);
     if (status == ADMIN_LOADER_REPLACED) {
         admin_view_refresh(&site->view);
         return GOES_ON;
@@ -240,7 +233,7 @@ static int load(struct follower *follower)
                 standby->images_awaited != 0 ? "waiting for images"
                 : standby->is_blank          ? "waiting"
                                              : "following",
-                "",
+                WIRE_TROUBLE_NONE,
                 status == ADMIN_LOADER_OK ? 0
                 : poll_ms > POLL_MIN_MS   ? poll_ms
                                           : POLL_MIN_MS);
@@ -285,10 +278,8 @@ static int switch_await(struct follower *follower)
         follower->switch_ms = admin_now_ms();
     }
     return rest(follower, "waiting",
-                admin_now_ms() - follower->switch_ms < SWITCH_MS
-                    ? ""
-                    : "a switch has not ended. If `torc-admin standby switch` was interrupted, "
-                      "run it again",
+                admin_now_ms() - follower->switch_ms < SWITCH_MS ? WIRE_TROUBLE_NONE
+                                                                 : WIRE_TROUBLE_SWITCH_UNFINISHED,
                 POLL_MIN_MS);
 }
 
@@ -330,7 +321,7 @@ static int turn(struct follower *follower)
         if (!was_paused)
             (void)!admin_loader_look(site->loader); /* This may bring newer settings. */
         follower->is_paused = true;
-        return rest(follower, "paused", "", POLL_MIN_MS);
+        return rest(follower, "paused", WIRE_TROUBLE_NONE, POLL_MIN_MS);
     }
     if (settings->history.id != 0)
         return switch_await(follower);
@@ -401,7 +392,7 @@ static int preview(struct follower *follower, const struct admin_target_options 
     if (!admin_site_open_archive(site, follower->archive) || !admin_site_newest(site, &head))
         return admin_fail("%s", site->archive_failure.text);
     if (head.number == 0)
-        return admin_fail(NO_POINT);
+        return admin_fail("%s", ADMIN_WORDED(ARCHIVE_EMPTY));
     if (admin_loader_check(site->loader, &head) != ADMIN_LOADER_OK)
         return admin_refuse("%s", admin_loader_failure(site->loader));
     if (cluster_map_is_standby(map) && !cluster_map_is_superseded(map)) {
@@ -411,7 +402,7 @@ static int preview(struct follower *follower, const struct admin_target_options 
         return admin_dry_run_stops();
     }
     uint64_t keys = admin_site_key_count(site);
-    return keys == UINT64_MAX ? admin_fail("%s", admin_trouble(WIRE_TROUBLE_STANDBY_NO_LEADER).text)
+    return keys == UINT64_MAX ? admin_fail("%s", ADMIN_WORDED(STANDBY_NO_LEADER))
                               : ask(follower, &head, keys);
 }
 

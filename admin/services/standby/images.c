@@ -41,8 +41,7 @@ static bool target_choose(struct admin_loader *loader, const struct admin_loader
     uint64_t earliest_ms = !continues && is_same_source ? standby->position.target.time_ms : 0;
     bool goes_back = standby->is_whole && head.last_complete_ms < earliest_ms;
     if (head.time_ms < earliest_ms)
-        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
-                               "the archive ends before the time of the keys that the standby has");
+        return ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, ARCHIVE_TOO_OLD);
     *ret_target = head.last_complete;
     if ((head.last_complete > present && !goes_back) ||
         (present != 0 && head.last_complete == present && !standby->is_whole))
@@ -272,11 +271,8 @@ bool loader_load_images(struct admin_loader *loader, const struct admin_loader_i
                      target_read(loader, input, target, &continues);
     if (unreadable != 0 && (is_chosen ? state->head.oldest_image <= unreadable
                                       : loader->failure.kind == ADMIN_LOADER_IDLE))
-        return admin_fail_with(
-            &loader->failure, ADMIN_LOADER_FAILED,
-            "%s. The standby waits until that is repaired, or until all vnodes have "
-            "later images",
-            damage.text);
+        return ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, AWAITS_REPAIR,
+                                  damage.text);
     if (!is_chosen)
         return false;
     size_t count = state->vnode_count;

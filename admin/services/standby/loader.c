@@ -11,7 +11,6 @@
 #include "lib/base/deadline.h"
 #include "lib/base/hash.h"
 #include "lib/base/hlc.h"
-#include "lib/base/level_refusal.h"
 #include "lib/base/mutant.h"
 #include "ring/cluster/settings.h"
 
@@ -68,8 +67,8 @@ const struct admin_error *admin_loader_error(const struct admin_loader *loader)
 bool loader_fail_reading(struct admin_loader *loader, const struct admin_loader_input *input)
 {
     return loader->failure.kind == ADMIN_LOADER_OK &&
-           admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "%s",
-                           admin_history_reader_failure(input->reader));
+           ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, ARCHIVE_FAILS,
+                              admin_history_reader_failure(input->reader));
 }
 
 static bool is_in_step(const struct admin_standby *standby)
@@ -129,8 +128,7 @@ static bool wait_for(struct admin_loader *loader, uint64_t wait_ms)
 {
     bool goes_on = loader->config.wait(loader->config.context, wait_ms);
     loader->waited_ms = now_ms(loader);
-    return goes_on ||
-           admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED, "the loader was stopped");
+    return goes_on || ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, LOADER_STOPPED);
 }
 
 bool loader_breathe(struct admin_loader *loader)
@@ -144,11 +142,10 @@ static bool settings_copy(struct admin_loader *loader)
     const struct admin_loader_config *config = &loader->config;
     const struct admin_error *failure = config->set_settings(config->context, &loader->settings);
     if (failure != NULL)
-        return admin_fail_because(&loader->failure, ADMIN_LOADER_FAILED,
-                                  "the source's settings cannot be copied: ", failure);
+        return ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, SETTINGS_UNCOPIED,
+                                  WIRE_CAUSE(ADMIN_REASON_OR(failure, QUOTED)));
     return config->map->settings.version <= loader->version ||
-           admin_fail_with(&loader->failure, ADMIN_LOADER_REPLACED,
-                           "the standby's settings have changed");
+           ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_REPLACED, STANDBY_RECONFIGURED);
 }
 
 /* The source keeps its large values when its limits are lowered, so a point's limits may be too low for its rows. */
@@ -170,11 +167,10 @@ static bool feeder_is_well(struct admin_loader *loader)
         return false;
     if (failure.status == ADMIN_FEEDER_COUNT_DIFFERS)
         loader->miscounted_group = group;
-    admin_fail_with(
-        &loader->failure,
-        failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED : ADMIN_LOADER_FAILED,
-        "shard %u %s", group, failure.why.code == WIRE_TROUBLE_NONE ? failure.why.text : "");
-    return admin_error_advise(&loader->failure, failure.why.code);
+    return admin_fail_because(&loader->failure,
+                              failure.status == ADMIN_FEEDER_REPLACED ? ADMIN_LOADER_REPLACED
+                                                                      : ADMIN_LOADER_FAILED,
+                              wire_reason_of(failure.why, "%u", group));
 }
 
 /* Drives the feeder until that shard's queue has room, or with SIZE_MAX until all requests are answered. */
@@ -215,11 +211,8 @@ static bool position_of(struct admin_loader *loader, size_t at, struct admin_pos
     *ret_position = (struct admin_position){0};
     return shard.position.size == 0 ||
            admin_position_read(shard.position, ret_position) == TORC_OK ||
-           admin_fail_with(
-               &loader->failure, ADMIN_LOADER_FAILED,
-               "shard %u has a position that this torc-admin cannot read; use that of the "
-               "nodes' version",
-               shard.group);
+           ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, POSITION_UNREADABLE,
+                              shard.group);
 }
 
 static bool latest_find(struct admin_loader *loader, bool *ret_is_blank)
@@ -304,11 +297,11 @@ static bool mark_set(struct admin_loader *loader, uint64_t version, bool begins,
     loader_abandon(loader);
     const struct admin_error *failure =
         loader->config.set_mark(loader->config.context, version, begins, mark);
-    return failure == NULL || admin_fail_because(&loader->failure,
-                                                 loader->config.map->settings.version != version
-                                                     ? ADMIN_LOADER_REPLACED
-                                                     : ADMIN_LOADER_FAILED,
-                                                 "", failure);
+    return failure == NULL ||
+           admin_fail_like(&loader->failure,
+                           loader->config.map->settings.version != version ? ADMIN_LOADER_REPLACED
+                                                                           : ADMIN_LOADER_FAILED,
+                           failure);
 }
 
 enum admin_loader_status admin_loader_take(struct admin_loader *loader)
@@ -318,8 +311,7 @@ enum admin_loader_status admin_loader_take(struct admin_loader *loader)
     loader->failure.kind = ADMIN_LOADER_OK;
     if (!cluster_map_is_standby(loader->config.map)) {
         loader_abandon(loader);
-        admin_fail_with(&loader->failure, ADMIN_LOADER_REPLACED,
-                        "another command has promoted the standby");
+        ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_REPLACED, STANDBY_PROMOTED);
     } else if (mark_set(loader, version, true /* begins */, settings->mark)) {
         loader->version = version + 1; /* The map may already have that of a later loader. */
         loader->recovery = loader->config.map->recovery.begun;
@@ -433,13 +425,10 @@ static bool fits(struct admin_loader *loader, const struct admin_history_head *h
             "the source has %u vnodes, and this cluster has %u. Make the standby "
             "with the same number",
             1U << head->vnode_bits, 1U << map->vnode_bits);
-    if (head->feature_level > map->feature_level) {
-        admin_fail_with(
-            &loader->failure, ADMIN_LOADER_FAILED, "the standby cannot load point %" PRIu64 ": %s",
-            head->number,
-            base_level_refusal(map->feature_level, head->feature_level, "that point").text);
-        return admin_error_advise(&loader->failure, WIRE_TROUBLE_NEEDS_LEVEL);
-    }
+    if (head->feature_level > map->feature_level)
+        return ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, POINT_NEEDS_LEVEL,
+                                  head->number, map->feature_level, head->feature_level,
+                                  "that point");
     return true;
 }
 
@@ -459,18 +448,13 @@ bool loader_admits(struct admin_loader *loader, const struct admin_loader_input 
         return true;
     if (memcmp(head->cluster, position->source.bytes, WIRE_ID_SIZE) != 0)
         return input->may_replace ||
-               admin_fail_with(&loader->failure, ADMIN_LOADER_FOREIGN,
-                               "the standby has the keys of another cluster than the archive");
+               ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FOREIGN, STANDBY_FOREIGN);
+    const bool has_rewound =
+        admin_history_rewinds(head->recovery) > admin_history_rewinds(position->recovery);
     return head->recovery <= position->recovery || head->recovery == input->accepted_recovery ||
-           admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
-                           "the source %s, so the standby may have writes that the "
-                           "source has lost. %s keeps them. Or follow with "
-                           "--accept-recovery %" PRIu64 " to drop them",
-                           admin_history_rewinds(head->recovery) >
-                                   admin_history_rewinds(position->recovery)
-                               ? "has gone back in time, as after a start from old disks"
-                               : "has had a recovery",
-                           ADMIN_COMMAND("standby promote --as-is"), head->recovery);
+           admin_fail_because(&loader->failure, ADMIN_LOADER_FAILED,
+                              has_rewound ? WIRE_REASON(SOURCE_REWOUND, head->recovery)
+                                          : WIRE_REASON(SOURCE_RECOVERED, head->recovery));
 }
 
 bool loader_find_target(struct admin_loader *loader, const struct admin_loader_input *input,
@@ -516,8 +500,7 @@ bool loader_aim(struct admin_loader *loader, const struct admin_loader_input *in
     if (input->keeps_users || ret_position->users == loader->standby.position.users)
         return true;
     const struct admin_error *failure = loader->config.set_users(loader->config.context, users);
-    return failure == NULL ||
-           admin_fail_because(&loader->failure, ADMIN_LOADER_FAILED, "", failure);
+    return failure == NULL || admin_fail_like(&loader->failure, ADMIN_LOADER_FAILED, failure);
 }
 
 bool loader_note(struct admin_loader *loader, size_t shard_at)

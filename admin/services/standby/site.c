@@ -46,7 +46,6 @@ static struct admin_tool_report report_of(const struct admin_site *site)
     struct admin_tool_report report = {
         .kind = ADMIN_TOOL_STANDBY,
         .phase = standby->images_total > 0 ? "loading images" : site->phase,
-        .trouble = site->trouble,
         .reason = site->reason,
         .interval_ms = standby->position.interval_ms,
         .source = admin_sites_tag(standby->position.source.bytes),
@@ -214,11 +213,10 @@ static const struct admin_error *on_set_users(void *context, struct base_bytes r
 static const struct admin_error *on_set_settings(void *context,
                                                  const struct admin_saved_settings *source)
 {
-    static const struct admin_error promoted = {.text = "another command has promoted the standby"};
     static struct admin_error error;
     struct admin_site *site = context;
     if (!cluster_map_is_standby(&site->view.map))
-        return &promoted;
+        return ADMIN_TROUBLE_AS(&error, &error, STANDBY_PROMOTED);
     return admin_settings_copy(source, &site->view, ADMIN_SETTINGS_FOLLOW, &error) ? NULL : &error;
 }
 
@@ -414,7 +412,7 @@ static int mark_change(struct admin_site *site, bool begins)
                                          .mark = WIRE_MARK_STANDBY,
                                          .settings_version = site->view.map.settings.version};
     const struct admin_error *failure = mark_send(site, change);
-    return failure == NULL ? 0 : admin_fail_for("", failure);
+    return failure == NULL ? 0 : admin_fail_for(ADMIN_REASON_OR(failure, QUOTED));
 }
 
 int admin_site_mark(struct admin_site *site)

@@ -26,8 +26,8 @@ struct admin_site { /* It is large: keep it in static memory, where it begins as
     bool is_newest_damaged; /* The store answers, and only its newest point cannot be read. */
 
     /* The nodes get these once per second. While `phase` is NULL they get nothing. */
-    const char *phase, *trouble;
-    struct wire_reason reason; /* The code of `trouble`. */
+    const char *phase;
+    struct wire_reason reason; /* Why the loader makes no progress. */
     bool is_given_up; /* The reports deny the standby's point, since its keys are about to go. */
     /* Not NULL: each wait calls this instead of drawing a progress bar. */
     void (*log_progress)(struct admin_site *site);

@@ -48,8 +48,7 @@ static bool step(struct admin_loader *loader, const struct admin_loader_input *i
     if (loader->failure.kind != ADMIN_LOADER_OK)
         return false;
     if (input->reader == NULL)
-        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
-                               "the standby needs the archive to reach a point");
+        return ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, NEEDS_ARCHIVE);
     if (!newest_find(loader, input, last) || !loader_find_target(loader, input, &continues))
         return false;
     last = base_earlier(last, standby->newest);
@@ -101,8 +100,7 @@ static bool rehearse(struct admin_loader *loader, const struct admin_loader_inpu
         (loader->standby.is_whole || (base != 0 && loader_finish_spool(loader, input))))
         return true;
     if (input->reader == NULL)
-        return admin_fail_with(&loader->failure, ADMIN_LOADER_FAILED,
-                               "the standby needs the archive to reach a point");
+        return ADMIN_TROUBLE_WITH(&loader->failure, ADMIN_LOADER_FAILED, NEEDS_ARCHIVE);
     uint64_t last = is_covered ? position->target.number : point->number;
     if (!newest_find(loader, input, last) || !loader_find_target(loader, input, &continues))
         return false;

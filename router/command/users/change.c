@@ -7,7 +7,6 @@
  * turns. The reply comes when all routers obey the change: the placement group holds its result back until then.
  */
 #include "lib/base/assert.h"
-#include "lib/base/level_refusal.h"
 #include "lib/base/levels.h"
 #include "lib/base/word.h"
 #include "lib/wire/replies.h"
@@ -188,10 +187,10 @@ static void attempt(struct router *router, struct router_change *change)
         end(router, "error");
     } else if (sent.set != NULL &&
                map->feature_level < acl_text_level_for_previous_release(sent.set->rules)) {
-        struct base_level_refusal refusal = base_level_refusal(
-            map->feature_level, CLUSTER_LEVEL_SAFE, "rules on databases or limits");
-        (void)wire_trouble_append(refusal.text, sizeof(refusal.text), WIRE_TROUBLE_NEEDS_LEVEL, 0);
-        fail(router, "error", "ERR ", refusal.text);
+        fail(router, "error", "ERR ",
+             WIRE_REASON(NEEDS_LEVEL, map->feature_level, CLUSTER_LEVEL_SAFE,
+                         "rules on databases or limits")
+                 .text);
     } else {
         if (change->deletes)
             deletion_prepare(router, change, &sent);

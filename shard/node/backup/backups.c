@@ -45,25 +45,18 @@ static void end_backup(struct node_backups *backups, struct node_backup *backup)
     *backup = backups->list[--backups->count];
 }
 
-/* The only refusals with TORC_BUSY, for which the tool waits longer. */
-static const char committing[] = "is committing a long transaction";
-static const char still_reading[] = "is still reading the rows";
-static const char draining[] = "waits for the end of a round";
-
-static const char malformed[] = "cannot read the request; use the torc-admin of the nodes' version";
-
-/* A refusal is NULL, or the end of a sentence that begins with "node N". */
-static void answer(struct node_core *node, uint64_t route, uint64_t id, const char *refusal,
+static void answer(struct node_core *node, uint64_t route, uint64_t id, enum wire_trouble refusal,
                    struct base_bytes rows)
 {
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
     result.id = id;
-    if (refusal != NULL) {
-        result.status = refusal == committing || refusal == still_reading || refusal == draining
-                            ? TORC_BUSY
-                            : TORC_CONDITION;
-        result.text = (char *)(uintptr_t)refusal;
-    }
+    /* The tool waits longer after TORC_BUSY. */
+    if (refusal == WIRE_TROUBLE_STEP_COMMITS || refusal == WIRE_TROUBLE_STEP_READS ||
+        refusal == WIRE_TROUBLE_STEP_DRAINS)
+        result.status = TORC_BUSY;
+    else if (refusal != WIRE_TROUBLE_NONE)
+        result.status = TORC_CONDITION;
+    WIRE_TROUBLE_SET(&result, text, refusal);
     node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, rows);
 }
 
@@ -158,32 +151,32 @@ static bool names_history(const Torc__Wire__Backup *hold)
 }
 
 /* Returns a refusal. */
-static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *request)
+static enum wire_trouble hold(struct node_backups *backups, const Torc__Wire__Backup *request)
 {
     struct node_core *node = backups->node;
     bool is_of_recorder = names_history(request);
     /* The tool's map may be older than the mark. */
     if (cluster_map_is_loading(&node->map) && !node_mark_allows_holds(node->map.settings.mark))
-        return "has only a part of the keys: a restore or an import has not ended";
+        return WIRE_TROUBLE_STEP_LOADING;
     if (node_holds(node))
-        return "takes part in a recovery from a lost majority, which has not ended";
+        return WIRE_TROUBLE_STEP_RECOVERING;
     if (node->turn.is_held || !make_room(backups, is_of_recorder))
-        return "is busy with other backups; it drops one that was interrupted after a minute";
+        return WIRE_TROUBLE_STEP_CROWDED;
     if (!request->yields)
         drain_stages(node);
     for (size_t i = 0; i < node->replica_count; i++) {
         const struct shard_group *group = node->replicas[i]->consensus;
         /* The state machine of a stalled group is ahead of the store. */
         if (group != NULL && shard_group_is_stalled(group))
-            return "waits for its disk";
+            return WIRE_TROUBLE_STEP_STALLED;
         if (leads(node->replicas[i]) &&
             shard_stages_are_committing(shard_service_machine(node->replicas[i]->service)) &&
             !TORC_MUTANT(BACKUP_CUTS_STAGES))
-            return committing;
+            return WIRE_TROUBLE_STEP_COMMITS;
         if (leads(node->replicas[i]) &&
             shard_round_part_count(shard_service_machine(node->replicas[i]->service)) > 0 &&
             !TORC_MUTANT(BACKUP_CUTS_ROUND))
-            return "has begun another round";
+            return WIRE_TROUBLE_STEP_IN_ROUND;
     }
     struct store_snapshot *view = store_kv_snapshot(node->kv);
     uint32_t hold_ms =
@@ -199,7 +192,7 @@ static const char *hold(struct node_backups *backups, const Torc__Wire__Backup *
                                                            .used_ms = node->now_ms};
     if (!TORC_MUTANT(HISTORY_NO_HOLD))
         node_hold_applying(node);
-    return NULL;
+    return WIRE_TROUBLE_NONE;
 }
 
 /* Copies a READ. False: its range is empty. */
@@ -232,9 +225,9 @@ static void read_rows(struct node_core *node, struct node_backup *backup)
                                    : snapshot_range_read(backup->range, &backup->reading, &rows);
     if (status == TORC_IO)
         return;
-    const char *refusal = status == TORC_OK        ? NULL
-                          : status == TORC_DAMAGED ? "has damaged rows"
-                                                   : "was asked for a piece beyond its row";
+    enum wire_trouble refusal = status == TORC_OK        ? WIRE_TROUBLE_NONE
+                                : status == TORC_DAMAGED ? WIRE_TROUBLE_STEP_DAMAGED
+                                                         : WIRE_TROUBLE_STEP_BEYOND_ROW;
     if (status == TORC_DAMAGED && first.size >= SHARD_KEY_SPACE_SIZE)
         node_mark_damaged(node, base_get_be32(first.data + 1));
     backup->parked.is_set = false;
@@ -252,8 +245,8 @@ static struct node_backup *find(struct node_backups *backups, uint64_t cut)
 }
 
 /* Returns a refusal. A READ or GET that is not refused sets *ret_reader, and is answered by read_rows. */
-static const char *take_step(struct node_backups *backups, const Torc__Wire__Backup *request,
-                             struct base_builder *payload, struct node_backup **ret_reader)
+static enum wire_trouble take_step(struct node_backups *backups, const Torc__Wire__Backup *request,
+                                   struct base_builder *payload, struct node_backup **ret_reader)
 {
     struct node_core *node = backups->node;
     struct node_backup *backup = find(backups, request->cut);
@@ -261,17 +254,18 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
     if (request->step == TORC__WIRE__BACKUP__STEP__REPORT)
         return node_reports_keep(&backups->reports, request->report, node->map.settings.history.id,
                                  node->now_ms)
-                   ? NULL
-                   : malformed;
+                   ? WIRE_TROUBLE_NONE
+                   : WIRE_TROUBLE_STEP_MALFORMED;
     if (!node_serves(node) || node->greeting)
-        return "is not ready for backups";
+        return WIRE_TROUBLE_STEP_EARLY;
     if (request->step == TORC__WIRE__BACKUP__STEP__TRIM)
-        return node_trim_journals(node, arguments) ? NULL : malformed;
+        return node_trim_journals(node, arguments) ? WIRE_TROUBLE_NONE
+                                                   : WIRE_TROUBLE_STEP_MALFORMED;
     if (request->step == TORC__WIRE__BACKUP__STEP__DRAIN) {
         backups->drained_cut = request->cut;
         return refuse_parts(node, node->now_ms + DRAIN_MS) && !TORC_MUTANT(BACKUP_CUTS_ROUND)
-                   ? draining
-                   : NULL;
+                   ? WIRE_TROUBLE_STEP_DRAINS
+                   : WIRE_TROUBLE_NONE;
     }
     if (backup == NULL &&
         request->cut == backups->drained_cut) /* It is the HOLD, or the END of a failed try. */
@@ -279,9 +273,8 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
     if (backup == NULL && request->step == TORC__WIRE__BACKUP__STEP__HOLD)
         return hold(backups, request);
     if (backup == NULL)
-        return request->step == TORC__WIRE__BACKUP__STEP__END
-                   ? NULL
-                   : "has restarted, or has waited too long for the next step";
+        return request->step == TORC__WIRE__BACKUP__STEP__END ? WIRE_TROUBLE_NONE
+                                                              : WIRE_TROUBLE_STEP_LATE;
     backup->used_ms = node->now_ms;
     switch (request->step) {
     case TORC__WIRE__BACKUP__STEP__RELEASE:
@@ -290,30 +283,31 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
         if (backup->drains_stages)
             admit_stages(node);
         base_put_le32(base_builder_grow(payload, 4), backup->held_ms);
-        return NULL;
+        return WIRE_TROUBLE_NONE;
     case TORC__WIRE__BACKUP__STEP__SUMMARY:
         node_summary_answer(base_builder_bytes(&backup->summaries), arguments, payload);
-        return NULL;
+        return WIRE_TROUBLE_NONE;
     case TORC__WIRE__BACKUP__STEP__GET:
         if (backup->get.iterator != NULL && backup->parked.id == request->id)
-            return still_reading;
+            return WIRE_TROUBLE_STEP_READS;
         backup->parked.is_set = false;
         if (!node_get_begin(&backup->get, node, backup->view, arguments, request->row_offset))
-            return malformed;
+            return WIRE_TROUBLE_STEP_MALFORMED;
         *ret_reader = backup;
-        return NULL;
+        return WIRE_TROUBLE_NONE;
     case TORC__WIRE__BACKUP__STEP__READ:
         if (!request->takes_long_strings) /* Such a tool would copy flushed keys. */
-            return "has keys that only torc-admin 0.23.0 or later can read";
+            return WIRE_TROUBLE_STEP_OF_OLD_TOOL;
         if (!take_read(node, backup, request))
-            return "was asked for an empty range";
+            return WIRE_TROUBLE_STEP_EMPTY;
         *ret_reader = backup;
-        return NULL;
+        return WIRE_TROUBLE_NONE;
     case TORC__WIRE__BACKUP__STEP__END:
         end_backup(backups, backup);
-        return NULL;
+        return WIRE_TROUBLE_NONE;
     default:
-        return request->step == TORC__WIRE__BACKUP__STEP__KEEP ? NULL : "does not expect this step";
+        return request->step == TORC__WIRE__BACKUP__STEP__KEEP ? WIRE_TROUBLE_NONE
+                                                               : WIRE_TROUBLE_STEP_UNEXPECTED;
     }
 }
 
@@ -344,9 +338,9 @@ void node_handle_backup(struct node_backups *backups, uint64_t route,
     }
     struct node_backup *reader = NULL;
     struct base_builder payload = base_builder_empty(backups->node->allocator);
-    const char *refusal = take_step(backups, request, &payload, &reader);
+    enum wire_trouble refusal = take_step(backups, request, &payload, &reader);
     if (request->step == TORC__WIRE__BACKUP__STEP__HOLD)
-        audit_hold(backups, route, caller, request, refusal == NULL);
+        audit_hold(backups, route, caller, request, refusal == WIRE_TROUBLE_NONE);
     if (reader == NULL) {
         answer(backups->node, route, request->id, refusal, base_builder_bytes(&payload));
         base_builder_fini(&payload);

@@ -1,5 +1,7 @@
 #include "shard/node/backup/reports.h"
 
+#include <string.h>
+
 /* Operators read these texts in terminals, so they must not have escape sequences. */
 static char *text_copy(char *to, size_t to_size, const char *from)
 {
@@ -26,6 +28,12 @@ bool node_reports_keep(struct node_reports *reports, const Torc__Wire__ToolRepor
     kept->message.base.unknown_fields = NULL;
     kept->message.phase = text_copy(kept->phase, sizeof(kept->phase), report->phase);
     kept->message.trouble = text_copy(kept->trouble, sizeof(kept->trouble), report->trouble);
+    /* The node does not decode the reason, since the tool may have a later version. */
+    const ProtobufCBinaryData arguments = report->trouble_arguments;
+    const size_t size = arguments.len <= sizeof(kept->arguments) ? arguments.len : 0;
+    kept->message.trouble_arguments = (ProtobufCBinaryData){size, kept->arguments};
+    if (size > 0)
+        memcpy(kept->arguments, arguments.data, size);
     return true;
 }
 

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "lib/wire/torc.pb-c.h"
+#include "lib/wire/troubles.h"
 
 enum {
     NODE_REPORT_KINDS = TORC__WIRE__TOOL_REPORT__KIND__IMPORT + 1,
@@ -19,8 +20,9 @@ struct node_report {
     bool is_set;
     uint64_t came_ms;
     uint64_t history;               /* The id of the cluster's history at that time. */
-    Torc__Wire__ToolReport message; /* Its texts are the next two fields. */
+    Torc__Wire__ToolReport message; /* It points to the next three fields. */
     char phase[NODE_REPORT_PHASE_SIZE], trouble[NODE_REPORT_TROUBLE_SIZE];
+    uint8_t arguments[WIRE_ARGUMENTS_SIZE];
 };
 
 struct node_reports { /* All zero: none has come. It points into itself, so it must not be moved. */

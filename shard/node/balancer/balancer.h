@@ -31,7 +31,7 @@ const struct shard_balancer_facts *node_balancer_facts(const struct node_balance
 struct node_balancer_status { /* The message, and all that it points to. */
     Torc__Wire__BalancerStatus message;
     Torc__Wire__Decision recommendation;
-    char text[BALANCER_TEXT_SIZE + 128];
+    struct wire_reason reason;
 };
 /* Returns the verdict as a message that lies in `memory`, or NULL if there is no verdict. */
 Torc__Wire__BalancerStatus *node_balancer_format_status(const struct node_balancer *balancer,

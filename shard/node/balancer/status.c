@@ -1,9 +1,6 @@
 /*
  * Describes the verdict of automatic balancing, and the progress of an order, for STATUS.
  */
-#include <stdio.h>
-#include <string.h>
-
 #include "ring/balancer/moves.h"
 #include "lib/base/units.h"
 #include "ring/cluster/balancing_codec.h"
@@ -17,10 +14,8 @@ static void format_closed_window(const struct node_core *node, struct node_balan
         balancer_moves_wait_ms(&node->map, shard_clocks_time_ms(&node->clocks, node->now_ms));
     if (wait_ms == 0 || !balancer_moves_are_automatic(&node->map))
         return;
-    size_t size = strlen(memory->text);
-    (void)snprintf(memory->text + size, sizeof(memory->text) - size,
-                   "; no further vnode begins to move before the window opens in %s",
-                   base_format_duration(wait_ms, left));
+    memory->reason =
+        WIRE_REASON(WINDOW_CLOSED, WIRE_CAUSE(memory->reason), base_format_duration(wait_ms, left));
     memory->message.left_ms = wait_ms;
 }
 
@@ -33,9 +28,7 @@ Torc__Wire__BalancerStatus *node_balancer_format_status(const struct node_balanc
         return NULL;
     torc__wire__balancer_status__init(message);
     message->state = (char *)(uintptr_t)balancer_state_name(verdict->state);
-    const struct wire_reason reason = balancer_format_verdict(verdict, memory->text);
-    WIRE_REASON_SET(message, reason);
-    message->text = memory->text;
+    memory->reason = balancer_verdict_reason(verdict);
     message->left_ms = verdict->left_ms;
     message->most_per_mille = verdict->decision.before_per_mille;
     if (verdict->state == BALANCER_RECOMMENDS) {
@@ -44,6 +37,7 @@ Torc__Wire__BalancerStatus *node_balancer_format_status(const struct node_balanc
     }
     if (verdict->state == BALANCER_MOVING)
         format_closed_window(balancer->node, memory);
+    WIRE_REASON_SET(message, text, &memory->reason);
     return message;
 }
 
@@ -69,8 +63,7 @@ Torc__Wire__OrderStatus *node_balancer_format_order(const struct node_balancer *
     memory->number = order->number;
     memory->step = (char *)(uintptr_t)cluster_step_name(verdict->step);
     memory->wait = (char *)(uintptr_t)order_wait_name(verdict->wait);
-    memory->text = (char *)(uintptr_t)verdict->text;
-    WIRE_REASON_SET(memory, verdict->reason);
+    WIRE_REASON_SET(memory, text, &verdict->reason);
     memory->subject = verdict->subject;
     memory->count = verdict->count;
     memory->bytes_left = verdict->bytes_left;

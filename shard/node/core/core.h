@@ -251,7 +251,7 @@ struct node_core {
     struct base_delay own_delay; /* The longest on this node's links. */
     uint64_t pulse_heard_ms;     /* When the last pulse of any peer has arrived. */
     struct shard_clocks clocks;
-    char no_time[WIRE_NO_TIME_TEXT_SIZE]; /* shard_clocks_explain, as of the last replies. */
+    struct wire_reason no_time; /* shard_clocks_explain, as of the last replies. */
 
     struct node_replica **replicas; /* Ascending by group; each has an allocation of its own. */
     size_t replica_count, replicas_capacity;

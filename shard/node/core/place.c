@@ -27,7 +27,7 @@ void node_send_sentence(struct node_core *node, uint64_t route, uint64_t id,
     result.id = id;
     result.status = (uint32_t)status;
     result.text = (char *)(uintptr_t)why.text;
-    result.trouble_code = why.code;
+    result.text_code = why.code;
     result.leader_node = leader_node;
     if (route == PLACE_SELF)
         node_handle_result(node, &result);
@@ -52,7 +52,7 @@ static struct wire_sentence recovery_refusal(const struct node_core *node,
     else if (place->change_case == TORC__WIRE__PLACE__CHANGE_RECOVER_OPEN)
         number = place->recover_open->number;
     else
-        return node_holds(node) ? wire_sentence_of(WIRE_TROUBLE_RECOVERING) : WIRE_PLAIN(NULL);
+        return node_holds(node) ? WIRE_SENTENCE(WIRE_TROUBLE_RECOVERING) : WIRE_PLAIN(NULL);
     return WIRE_PLAIN(number != 0 && number == node->fence.note.number
                           ? NULL
                           : "the leader of shard 0 obeys another run of `torc-admin recover`");
@@ -78,7 +78,7 @@ void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__P
     }
     struct wire_sentence refusal = recovery_refusal(node, place);
     if (!node_serves(node) && place->change_case != TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
-        refusal = wire_sentence_of(WIRE_TROUBLE_AWAITS_UPGRADE);
+        refusal = WIRE_SENTENCE(WIRE_TROUBLE_AWAITS_UPGRADE);
     if (refusal.text == NULL)
         refusal.text = users_refusal(node, place);
     if (refusal.text != NULL &&

@@ -77,9 +77,9 @@ static void describe(struct node_core *node, struct shard_reply *reply, struct r
     body->stamp = shard_service_stamp(replica->service, &node->clocks, node->now_ms);
     body->clock_ahead_ms =
         shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
-    body->no_time = node->no_time;
-    body->may_be_cut_off =
-        node->no_time[0] != '\0' && shard_clocks_may_be_cut_off(&node->clocks, node->now_ms);
+    body->no_time = node->no_time.text;
+    body->may_be_cut_off = node->no_time.code != WIRE_TROUBLE_NONE &&
+                           shard_clocks_may_be_cut_off(&node->clocks, node->now_ms);
     body->credit = shard_service_credit(replica->service, reply->route);
     body->map_version = node->map.version;
     body->leader_node = shard_service_leader_node(replica->service);
@@ -173,5 +173,7 @@ void node_send_collected(struct node_core *node)
     node_send_outboxes(node);
     node_send_replies(node);
     /* Only now: the answers may have had clocks from before the node found the time. */
-    shard_clocks_explain(&node->clocks, node->now_ms, node->no_time);
+    if (node->no_time.code != WIRE_TROUBLE_NONE ||
+        shard_clocks_lack_time(&node->clocks, node->now_ms))
+        node->no_time = shard_clocks_explain(&node->clocks, node->now_ms);
 }

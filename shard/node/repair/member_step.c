@@ -109,21 +109,21 @@ static void add_learner(struct shard_member_step *step, const struct cluster_map
     step->action = SHARD_MEMBERS_CHANGE;
 }
 
-static const char awaits_log[] = "the log of a new replica has not synced the latest entries";
-
-static const char *learner_obstacle(const struct shard_member_facts *facts,
-                                    const struct consensus_progress *learner)
+static enum wire_trouble learner_obstacle(const struct shard_member_facts *facts,
+                                          const struct consensus_progress *learner)
 {
     if (learner->amnesiac)
-        return "the log of a new replica is damaged";
+        return WIRE_TROUBLE_LEARNER_DAMAGED;
     if (!learner->answers)
-        return "a new replica does not answer";
+        return WIRE_TROUBLE_LEARNER_DOWN;
     if (learner->installing)
-        return "a new replica gets its snapshot";
+        return WIRE_TROUBLE_LEARNER_COPIES;
     if (learner->decided < facts->caught_up_slot)
-        return "a new replica catches up";
+        return WIRE_TROUBLE_LEARNER_BEHIND;
     /* A learner whose swap was undone must first store that. */
-    return learner->durable < facts->caught_up_slot || !learner->has_members ? awaits_log : NULL;
+    return learner->durable < facts->caught_up_slot || !learner->has_members
+               ? WIRE_TROUBLE_LEARNER_UNSYNCED
+               : WIRE_TROUBLE_NONE;
 }
 
 /* A group that lacks voters gets one more, and keeps its predecessors for later successors. */
@@ -149,15 +149,15 @@ static void advance(const struct shard_member_facts *facts,
     if (replica->fate != CLUSTER_STAYS) {
         /* The map may answer with a successor, which has to vote before the group gives up another copy. */
         if (member == NULL)
-            step->obstacle = "shard 0 has not taken the last change yet";
+            step->obstacle = WIRE_TROUBLE_MEMBERS_UNREPORTED;
     } else if (member == NULL) {
         if (replica->used && facts->members->count < CONSENSUS_MEMBERS_MAX)
             add_learner(step, replica);
         else
-            step->obstacle = "the node of a new replica has not built it yet";
+            step->obstacle = WIRE_TROUBLE_LEARNER_UNBUILT;
     } else if (!member->voter) {
         step->obstacle = learner_obstacle(facts, progress_of(facts, member));
-        if (step->obstacle == NULL)
+        if (step->obstacle == WIRE_TROUBLE_NONE)
             give_vote(facts, member, step);
     }
 }
@@ -183,7 +183,7 @@ static void end_swap(const struct shard_member_facts *facts, struct shard_member
     } else if (is_proven) {
         step->action = SHARD_MEMBERS_HAND_OVER;
     } else {
-        step->obstacle = awaits_log;
+        step->obstacle = WIRE_TROUBLE_LEARNER_UNSYNCED;
     }
 }
 
@@ -202,13 +202,13 @@ static void change_one(const struct shard_member_facts *facts, struct shard_memb
     for (uint32_t i = 0; i < facts->wanted->replica_count && step->action == SHARD_MEMBERS_STAY;
          i++)
         advance(facts, &facts->wanted->replicas[i], step);
-    if (step->action != SHARD_MEMBERS_STAY || step->obstacle != NULL)
+    if (step->action != SHARD_MEMBERS_STAY || step->obstacle != WIRE_TROUBLE_NONE)
         return;
     /* All replicas that stay are voters. So a voter that is rebuilt on its own node can make room now. */
     remove_voter(facts, step);
     for (uint32_t i = 0; i < members->count && step->action == SHARD_MEMBERS_STAY; i++) {
         if (!stays(facts, &members->list[i]))
-            step->obstacle = SHARD_MEMBERS_NO_QUORUM;
+            step->obstacle = WIRE_TROUBLE_NO_QUORUM;
     }
 }
 
@@ -218,7 +218,7 @@ struct shard_member_step shard_member_step(const struct shard_member_facts *fact
     struct shard_member_step step = {.members = *members};
     /* An older map may want a replica that its node has deleted since. */
     if (facts->wanted->order < members->order && !TORC_MUTANT(MEMBERS_OF_OLD_MAP)) {
-        step.obstacle = "the leader waits for a newer map";
+        step.obstacle = WIRE_TROUBLE_MAP_TOO_OLD;
         return step;
     }
     step.members.order = facts->wanted->order;

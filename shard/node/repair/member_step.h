@@ -12,6 +12,7 @@
 #ifndef TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
 #define TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
 
+#include "lib/wire/troubles.h"
 #include "ring/cluster/map.h"
 #include "paxos/consensus.h"
 
@@ -31,12 +32,10 @@ enum shard_member_action {
     SHARD_MEMBERS_HAND_OVER, /* The leader itself is the next to leave. */
 };
 
-#define SHARD_MEMBERS_NO_QUORUM "the voters that answer would be no majority after the change"
-
 struct shard_member_step {
     enum shard_member_action action;
     struct consensus_members members;
-    const char *obstacle; /* Static text, or NULL. */
+    enum wire_trouble obstacle;
 };
 
 struct shard_member_step shard_member_step(const struct shard_member_facts *facts);

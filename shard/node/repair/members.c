@@ -103,9 +103,9 @@ static bool swap_is_overdue(const struct node_core *node, const struct consensus
 }
 
 /* Takes the next step. Returns what the group waits for, or NULL. */
-static const char *advance(struct node_repair *repair, struct node_replica *replica,
-                           const struct cluster_map_group *wanted,
-                           const struct consensus_info *info)
+static enum wire_trouble advance(struct node_repair *repair, struct node_replica *replica,
+                                 const struct cluster_map_group *wanted,
+                                 const struct consensus_info *info)
 {
     struct node_core *node = repair->node;
     struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
@@ -126,12 +126,12 @@ static const char *advance(struct node_repair *repair, struct node_replica *repl
         return step.obstacle;
     if (step.action == SHARD_MEMBERS_HAND_OVER)
         return node_hand_over(repair->health, replica, NODE_REPLICA_LEAVES)
-                   ? NULL
-                   : "no other voter can take over from the leader";
+                   ? WIRE_TROUBLE_NONE
+                   : WIRE_TROUBLE_NO_NEXT_LEADER;
     enum torc_status status =
         shard_group_change(replica->consensus, &step.members, node->pool, node->now_ms);
     node_wake_replica(replica);
-    return status == TORC_CONDITION ? SHARD_MEMBERS_NO_QUORUM : NULL;
+    return status == TORC_CONDITION ? WIRE_TROUBLE_NO_QUORUM : WIRE_TROUBLE_NONE;
 }
 
 /* Each step of a change waits for the next look, and a look costs more with more groups. */
@@ -166,7 +166,7 @@ uint64_t node_members_turn(struct node_repair *repair)
             continue;
         shard_group_info(replica->consensus, &info);
         struct node_replica_repair *state = node_replica_repair(node, replica);
-        state->change_obstacle = NULL;
+        state->change_obstacle = WIRE_TROUBLE_NONE;
         if (!info.serving || info.changing)
             continue;
         state->change_obstacle = advance(repair, replica, wanted, &info);
@@ -197,7 +197,7 @@ bool node_members_change(const struct node_repair *repair)
     return repair->members_change;
 }
 
-const char *node_change_obstacle(const struct node_replica *replica)
+enum wire_trouble node_change_obstacle(const struct node_replica *replica)
 {
-    return replica->repair == NULL ? NULL : replica->repair->change_obstacle;
+    return replica->repair == NULL ? WIRE_TROUBLE_NONE : replica->repair->change_obstacle;
 }

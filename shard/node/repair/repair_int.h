@@ -111,7 +111,7 @@ struct node_replica_repair {
     /* Its synced records in the log. They count only while the node takes part in a rebuild. */
     uint64_t logged_bytes;
     struct shard_snapshot_counts snapshots;
-    const char *change_obstacle; /* Static text, or NULL. */
+    enum wire_trouble change_obstacle;
 };
 
 struct node_repair {

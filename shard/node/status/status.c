@@ -1,6 +1,5 @@
 #include "shard/node/status/status.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/base/version.h"
@@ -61,7 +60,7 @@ static void fill_state(const struct node_core *node, const struct node_replica *
 
 struct status_move {
     Torc__Wire__MoveStatus status;
-    char text[224];
+    struct wire_reason lock;
 };
 
 struct status_moves { /* The parts of a replica's status that are about moves. */
@@ -87,19 +86,12 @@ static void fill_move(const struct node_core *node, const struct shard_moves *mo
     to->status.differs = from->differs;
     if (from->since_ms != 0)
         to->status.since_ms = node->wall_ms - (node->now_ms - from->since_ms);
-    if (from->obstacle != NULL)
-        to->status.obstacle = (char *)(uintptr_t)from->obstacle;
+    WIRE_TROUBLE_SET(&to->status, obstacle, from->obstacle);
     if (!from->is_locked || !shard_moves_locked_by(moves, from->vnode, &age))
         return;
-    snprintf(to->text, sizeof(to->text),
-             "a transaction over several shards holds a lock on one of its keys: request %llu of "
-             "client %016llx%016llx",
-             (unsigned long long)age.number, (unsigned long long)age.client_high,
-             (unsigned long long)age.client_low);
-    const struct wire_reason reason = wire_trouble_append(
-        to->text, sizeof(to->text), WIRE_TROUBLE_VNODE_LOCKED, node_txn_id(&age));
-    WIRE_REASON_SET(&to->status, reason);
-    to->status.obstacle = to->text;
+    to->lock =
+        WIRE_REASON(VNODE_LOCKED, age.number, age.client_high, age.client_low, node_txn_id(&age));
+    WIRE_REASON_SET(&to->status, obstacle, &to->lock);
 }
 
 /* Adds what the replica has counted while it led. It may not lead any more. */
@@ -213,7 +205,7 @@ static void fill_replicas(const struct node_core *node, struct status_message *m
             node_status_of_locks(node, replica, status);
             fill_moves(node, replica, &message->moves[message->count], status);
         }
-        WIRE_TROUBLE_SET(status, trouble_of(replica));
+        WIRE_TROUBLE_SET(status, trouble, trouble_of(replica));
         status->trouble_since_ms = replica->trouble_since_ms;
         message->count++;
     }
@@ -232,7 +224,8 @@ static void fill_lost_replicas(const struct node_core *node, struct status_messa
         status->group = group->id;
         status->replica = here->id;
         status->lost = node_replica_is_lost(node, group);
-        WIRE_TROUBLE_SET(status, status->lost ? WIRE_TROUBLE_DATA_LOST : WIRE_TROUBLE_BEING_BUILT);
+        WIRE_TROUBLE_SET(status, trouble,
+                         status->lost ? WIRE_TROUBLE_DATA_LOST : WIRE_TROUBLE_BEING_BUILT);
     }
 }
 

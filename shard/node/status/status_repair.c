@@ -15,6 +15,7 @@ void node_status_of_repair(const struct node_core *node, const struct node_repli
         status->n_members = memory->members.count;
     }
     if (status->role == CONSENSUS_LEADER) {
+        WIRE_TROUBLE_SET(status, change_obstacle, node_change_obstacle(replica));
         status->catch_up_ms = memory->catch_up_ms;
         status->n_catch_up_ms = status->n_members;
         for (size_t i = 0; i < status->n_members; i++) {
@@ -22,8 +23,6 @@ void node_status_of_repair(const struct node_core *node, const struct node_repli
             memory->catch_up_ms[i] = lag.is_heard ? lag.catch_up_ms : 0;
         }
     }
-    if (status->role == CONSENSUS_LEADER && node_change_obstacle(replica) != NULL)
-        status->change_obstacle = (char *)(uintptr_t)node_change_obstacle(replica);
     if (replica->service != NULL && node_serves(node)) {
         const struct shard_machine *machine = shard_service_machine(replica->service);
         status->counting = !shard_first_count_is_settled(machine);
@@ -39,7 +38,7 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
     const struct node_core *node = facts->node;
     reply->replace_after_ms = node->config.replace_after_ms;
     if (node->map.version > 0 && cluster_map_find_node(&node->map, node->config.id) == NULL) {
-        WIRE_TROUBLE_SET(reply, WIRE_TROUBLE_REMOVED);
+        WIRE_TROUBLE_SET(reply, trouble, WIRE_TROUBLE_REMOVED);
         return;
     }
     if (!node_serves(node))
@@ -66,5 +65,5 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
     }
     reply->clock_ahead_ms = shard_clocks_error_ms(&node->clocks, node->config.id);
     if (!shard_clocks_is_cut_off(&node->clocks, node->now_ms))
-        reply->no_time = (char *)(uintptr_t)node->no_time;
+        WIRE_REASON_SET(reply, no_time, &node->no_time);
 }

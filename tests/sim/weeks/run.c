@@ -28,12 +28,11 @@ static void change_leader(struct run *run)
 
 static void trace(struct run *run, const struct balancer_verdict *verdict)
 {
-    char text[BALANCER_TEXT_SIZE];
     if (run->options->traces && verdict->state != run->state) {
         const struct shares shares = shares_of(&run->world, false /* is_present */);
-        (void)balancer_format_verdict(verdict, text);
         printf("day %5.2f  shard %.2f  node %.2f  %s: %s\n", (double)run->world.now_ms / DAY_MS,
-               shares.shard, shares.node, balancer_state_name(verdict->state), text);
+               shares.shard, shares.node, balancer_state_name(verdict->state),
+               balancer_verdict_reason(verdict).text);
     }
     run->state = verdict->state;
 }

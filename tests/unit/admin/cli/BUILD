@@ -11,6 +11,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         "decision_test",
         "error_test",
         "interrupt_test",
+        "notes_test",
         "options_test",
         "progress_test",
         "protocols_test",

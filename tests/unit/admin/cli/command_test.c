@@ -1,6 +1,7 @@
 #include "admin/cli/command.h"
 
 #include <criterion/criterion.h>
+#include <string.h>
 #include <stdlib.h>
 
 #include "lib/base/status.h"
@@ -43,21 +44,19 @@ Test(command, suggested_commands_get_only_options_that_they_take)
 Test(command, advice_of_nodes_gets_the_options)
 {
     admin_cluster_option_add("--key-file", "k");
-    char said[256] = "shard 7 is not `torc-admin status`";
-    struct wire_reason reason =
-        wire_trouble_append(said, sizeof(said), WIRE_TROUBLE_SHARD_HAS_VNODES, 7);
-    cr_assert_str_eq(said, "shard 7 is not `torc-admin status`. `torc-admin rebalance --weight "
-                           "7=0` moves them to the other shards");
-    cr_assert_str_eq(admin_worded(said, reason).text,
-                     "shard 7 is not `torc-admin status`. `torc-admin rebalance --weight 7=0 "
-                     "--key-file k` moves them to the other shards");
-    reason.code = WIRE_TROUBLE_COUNT;
-    cr_assert_str_eq(admin_worded(said, reason).text, said);
-    cr_assert_str_eq(admin_worded(said, (struct wire_reason){0}).text, said);
-    reason = (struct wire_reason){WIRE_TROUBLE_VNODE_LOCKED, UINT32_MAX, 0xab};
+    cr_assert_str_eq(ADMIN_WORDED(SHARD_HAS_VNODES, 7, 2, 3, 7),
+                     "shard 7 is not removed: it owns 2 vnodes, and 3 are to be there. `torc-admin "
+                     "rebalance --weight 7=0 --key-file k` moves them to the other shards");
+    const char *said = "run `torc-admin status`";
+    cr_assert_str_eq(ADMIN_WORDED(QUOTED, said), said);
+    cr_assert_str_eq(admin_sentence(WIRE_PLAIN(said)).text, said);
     cr_assert_str_eq(
-        admin_worded("locked", reason).text,
-        "locked; `torc-admin txn show 00000000000000ab --key-file k` says what it waits for");
+        admin_worded(wire_reason_read(said, WIRE_TROUBLE_COUNT, base_bytes_text(""))).text, said);
+    const struct wire_reason lock =
+        WIRE_REASON(VNODE_LOCKED, UINT64_C(1), UINT64_C(2), UINT64_C(3), UINT64_C(0xab));
+    cr_assert_not_null(
+        strstr(admin_worded(lock).text,
+               "; `torc-admin txn show 00000000000000ab --key-file k` says what it waits for"));
 }
 
 Test(command, the_error_of_a_reply_stays_and_its_status_chooses_the_advice)
@@ -69,7 +68,7 @@ Test(command, the_error_of_a_reply_stays_and_its_status_chooses_the_advice)
     cr_assert_str_eq(
         admin_reply_error(TORC_TOO_LARGE, "too large").text,
         "too large. For this cluster, `torc-admin limits --key-file k` shows the limits");
-    cr_assert_eq(admin_reply_advice(TORC_LOADING), WIRE_TROUBLE_SEE_STATUS);
+    cr_assert_eq(admin_reply_reason(TORC_LOADING, "").code, WIRE_TROUBLE_SEE_STATUS);
     cr_assert_str_eq(admin_reply_error(TORC_INVALID, "ERR x").text, "ERR x");
 }
 
@@ -77,9 +76,13 @@ Test(command, the_error_of_a_reply_stays_and_its_status_chooses_the_advice)
 Test(command, each_code_has_one_wording)
 {
     for (enum wire_trouble code = 0; code < WIRE_TROUBLE_COUNT; code++) {
-        char said[256] = "";
-        (void)wire_trouble_append(said, sizeof(said), code, 0);
-        cr_assert_str_eq(admin_trouble(code).text, said);
+        /* Zeros fit each placeholder. Only one number of them fits the row. */
+        static const char zeros[] = "0\0000\0000\0000\0000\0000\0000\0000";
+        struct wire_reason reason = {};
+        for (size_t size = 0; size <= sizeof(zeros) && reason.code != code; size += 2)
+            reason = wire_reason_read("", code, base_bytes_of(zeros, size));
+        cr_assert_eq(reason.code, code);
+        cr_assert_str_eq(admin_worded(reason).text, reason.text);
     }
 }
 

@@ -26,44 +26,40 @@ Test(error, the_first_failure_can_stay)
     cr_assert_null(admin_if_first(NULL));
 }
 
-/* Another program can build the same text from the sender's own words and the code. */
-Test(error, advice_has_its_code)
+/* The text has the options of this run. Another program words the code with its own. */
+Test(error, a_trouble_has_its_code)
 {
     struct admin_error error;
-    ADMIN_FAIL_INTO(&error, "shard 1 ");
-    cr_assert_not(admin_error_advise(&error, WIRE_TROUBLE_STANDBY_HAS_HISTORY));
-    cr_assert_eq(error.reason.code, WIRE_TROUBLE_STANDBY_HAS_HISTORY);
-    cr_assert_eq(error.reason.detail_size, sizeof("shard 1 ") - 1);
-    const struct admin_text worded = admin_worded(error.text, error.reason);
-    cr_assert_str_eq(worded.text, error.text);
+    admin_cluster_option_add("--dir", "d");
+    cr_assert_not(ADMIN_TROUBLE_WITH(&error, 3, STANDBY_LOCKED, 1));
+    cr_assert(error.kind == 3 && error.reason.code == WIRE_TROUBLE_STANDBY_LOCKED);
+    cr_assert_str_eq(error.text,
+                     "shard 1 has locked keys; `torc-admin txn list --dir d` shows why");
+    admin_cluster_option_add("--dir", "e");
+    cr_assert_str_eq(admin_worded(error.reason).text,
+                     "shard 1 has locked keys; `torc-admin txn list --dir e` shows why");
 }
 
-Test(error, the_detail_has_no_advice)
+Test(error, a_text_without_a_code_becomes_an_argument)
 {
-    struct admin_error error = {.text = "too large"};
-    cr_assert(base_bytes_equal(admin_error_detail(&error), base_bytes_text("too large")));
-    admin_error_advise(&error, WIRE_TROUBLE_SEE_LIMITS);
-    cr_assert(base_bytes_equal(admin_error_detail(&error), base_bytes_text("too large")));
-}
-
-Test(error, words_after_the_advice_reach_another_program)
-{
-    struct admin_error error = {.text = "too large"};
-    admin_error_advise(&error, WIRE_TROUBLE_SEE_LIMITS);
-    admin_error_add(&error, ". Try again");
-    const struct admin_text worded = admin_worded(error.text, error.reason);
-    cr_assert_str_eq(
-        worded.text,
-        "too large. For this cluster, `torc-admin limits` shows the limits. Try again");
+    struct admin_error error = {.text = "No space left on device"};
+    cr_assert_str_eq(ADMIN_REASON_OR(&error, ARCHIVE_FAILS).text,
+                     "the archive cannot be used: No space left on device");
+    ADMIN_TROUBLE_INTO(&error, OTHER_RECORDER);
+    cr_assert_eq(ADMIN_REASON_OR(&error, ARCHIVE_FAILS).code, WIRE_TROUBLE_OTHER_RECORDER);
+    error.text[0] = '\0';
+    cr_assert_eq(ADMIN_REASON_OR(&error, ARCHIVE_FAILS).code, WIRE_TROUBLE_NONE);
 }
 
 Test(error, a_failure_keeps_the_code_of_its_cause)
 {
-    struct admin_error cause = {.text = "shard 1 "}, error;
-    admin_error_advise(&cause, WIRE_TROUBLE_STANDBY_LOCKED);
-    cr_assert_not(admin_fail_because(&error, 3, "no step: ", &cause));
+    struct admin_error cause, error;
+    ADMIN_TROUBLE_WITH(&cause, 2, STANDBY_LOCKED, 1);
+    cr_assert_not(admin_fail_like(&error, 3, &cause));
     cr_assert_eq(error.kind, 3);
+    ADMIN_TROUBLE_INTO(&error, USERS_UNRESTORED, WIRE_CAUSE(error.reason));
     admin_cluster_option_add("--dir", "d");
-    cr_assert_str_eq(admin_worded(error.text, error.reason).text,
-                     "no step: shard 1 has locked keys; `torc-admin txn list --dir d` shows why");
+    cr_assert_str_eq(admin_worded(error.reason).text,
+                     "the users are not restored: shard 1 has locked keys; `torc-admin txn list "
+                     "--dir d` shows why");
 }

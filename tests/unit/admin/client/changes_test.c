@@ -31,8 +31,8 @@ Test(changes, nothing_is_sent_without_a_map)
     /* A service sends the code on, and `status` words it with its own options. */
     cr_assert_eq(admin_outcome_check(outcome), 1);
     admin_cluster_option_add("--dir", "d");
-    cr_assert_not_null(strstr(admin_worded(admin_said(), admin_said_error()->reason).text,
-                              "`torc-admin status --dir d`"));
+    cr_assert_not_null(
+        strstr(admin_worded(admin_said_error()->reason).text, "`torc-admin status --dir d`"));
 }
 
 Test(changes, an_edit_of_the_access_record_carries_keys_and_users)

@@ -124,3 +124,29 @@ Test(reports, rows_of_routers_that_make_no_sense_are_left_out)
     cr_assert_str_eq(report->routers->routers[0].report->listen, "a:1");
     cr_assert_str_empty(report->routers->refused_peer);
 }
+
+static struct admin_text word_here(struct wire_reason reason)
+{
+    return admin_text("here: %s", reason.text);
+}
+
+Test(reports, the_tool_words_known_codes_and_keeps_other_sentences)
+{
+    uint8_t bytes[1024];
+    const struct wire_reason time = WIRE_REASON(CLOCK_ALONE, 2),
+                             archive = WIRE_REASON(ARCHIVE_FAILS, "a\033[2J");
+    Torc__Wire__ToolReport tool = TORC__WIRE__TOOL_REPORT__INIT, *list = &tool;
+    WIRE_REASON_SET(&tool, trouble, &archive);
+    WIRE_REASON_SET(&reply, no_time, &time);
+    reply.tools = &list;
+    reply.n_tools = 1;
+    reply.trouble = "a later version says this";
+    reply.trouble_code = WIRE_TROUBLE_COUNT;
+    report = admin_report_decode(
+        base_allocator_system(),
+        base_bytes_of(bytes, torc__wire__status_reply__pack(&reply, bytes)), word_here);
+    const struct admin_text expected = word_here(time);
+    cr_assert_str_eq(report->no_time, expected.text);
+    cr_assert_str_eq(report->tools[0].trouble, "here: the archive cannot be used: a?[2J");
+    cr_assert_str_eq(report->trouble, "a later version says this");
+}

@@ -18,7 +18,7 @@ torc_unit_test(name = "bytes_test")
 
 torc_unit_test(name = "glob_test")
 
-torc_unit_test(name = "level_refusal_test")
+torc_unit_test(name = "levels_test")
 
 torc_unit_test(name = "number_test")
 

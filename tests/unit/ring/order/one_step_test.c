@@ -77,12 +77,12 @@ static void begin(struct cluster_order order)
 {
     cr_assert_eq(send_order(order), TORC_OK, "%s", text);
     while (cluster_order_is_exclusive(&rig.map.order))
-        cr_assert(rig_step(), "%s", rig.verdict.text);
+        cr_assert(rig_step(), "%s", rig.verdict.reason.text);
 }
 
 static void finish(void)
 {
-    cr_assert(rig_run_to(CLUSTER_STEP_END), "%s", rig.verdict.text);
+    cr_assert(rig_run_to(CLUSTER_STEP_END), "%s", rig.verdict.reason.text);
 }
 
 static void run(struct cluster_order order)
@@ -211,10 +211,10 @@ Test(order_one_step, new_shards_keep_the_rule_unless_they_are_forced)
     rig_init((struct rig_shape){3, 2, 3, 6});
     rig_set_liveness(4, CLUSTER_SILENT);
     cr_assert_eq(preview(addition(1, (struct cluster_shard_wish){0})), TORC_CONDITION);
-    cr_assert_not_null(strstr(plan.refusal, "--force"));
+    cr_assert_not_null(strstr(plan.refusal.text, "--force"));
     cr_assert_eq(preview(addition(1, (struct cluster_shard_wish){.replicas = 5, .force = true})),
                  TORC_CONDITION);
-    cr_assert_not_null(strstr(plan.refusal, "--replicas"));
+    cr_assert_not_null(strstr(plan.refusal.text, "--replicas"));
     cr_assert_eq(preview(addition(1, (struct cluster_shard_wish){.force = true})), TORC_OK);
     cr_assert(plan.is_crowded && plan.roomless == 0);
     rig_set_liveness(4, CLUSTER_ALIVE);

@@ -47,13 +47,13 @@ static enum torc_status preview(void)
 
 static void make(void)
 {
-    cr_assert_eq(preview(), TORC_OK, "%s", plan.refusal);
+    cr_assert_eq(preview(), TORC_OK, "%s", plan.refusal.text);
 }
 
 static void assert_refused(enum torc_status status, const char *words)
 {
-    cr_assert_eq(preview(), status, "%s", plan.refusal);
-    cr_assert_not_null(strstr(plan.refusal, words), "%s", plan.refusal);
+    cr_assert_eq(preview(), status, "%s", plan.refusal.text);
+    cr_assert_not_null(strstr(plan.refusal.text, words), "%s", plan.refusal.text);
 }
 
 /* The order must end as its preview said, and a repeat must have nothing to do. */
@@ -63,7 +63,7 @@ static void run_to_the_end(void)
     uint64_t expected = plan.early.bytes + plan.late.bytes + plan.vnodes.decision.bytes;
     rig.copied = 0;
     cr_assert(!plan.is_needless && rig_give(wish) == TORC_OK);
-    cr_assert(rig_run_to(CLUSTER_STEP_END), "%s", rig.verdict.text);
+    cr_assert(rig_run_to(CLUSTER_STEP_END), "%s", rig.verdict.reason.text);
     cr_assert_eq(rig.map.group_count, plan.shards_then + 1);
     cr_assert(rig.copied >= expected - expected / 10 && rig.copied <= expected + expected / 10,
               "%lu, not %lu", rig.copied, expected);
@@ -108,7 +108,7 @@ Test(order_plan, a_node_whose_first_replicas_are_on_their_way_still_needs_its_or
     wanted.kind = CLUSTER_ORDER_REPLACE;
     cr_assert_eq(cluster_order_give(&order, &rig.map, &wanted, &why), TORC_OK);
     facts.order = &order;
-    cr_assert_eq(order_plan_preview(&facts, &plan), TORC_OK, "%s", plan.refusal);
+    cr_assert_eq(order_plan_preview(&facts, &plan), TORC_OK, "%s", plan.refusal.text);
     cr_assert_not(plan.is_needless);
 }
 

@@ -41,7 +41,7 @@ static const char *flaw_of_plan(void)
 {
     const uint64_t first_replica = rig.map.next_replica;
     if (!rig_run_to(CLUSTER_STEP_END))
-        return rig.verdict.text;
+        return rig.verdict.reason.text;
     rig_work(UINT32_MAX);
     if (rig.map.group_count != plan.shards_then + 1)
         return "the number of shards differs";
@@ -83,7 +83,7 @@ Test(order_rehearsal, an_order_that_needs_an_operator_keeps_its_plan)
     rig_set_liveness(1 | 2, CLUSTER_SILENT);
     cr_assert_eq(rig_give((struct rig_wish){.joins = rig_add_machine(1), .dead = 1 | 2}), TORC_OK);
     const struct order_facts facts = rig_facts();
-    cr_assert_eq(order_plan_make(&facts, &plan), TORC_OK, "%s", plan.refusal);
+    cr_assert_eq(order_plan_make(&facts, &plan), TORC_OK, "%s", plan.refusal.text);
     const uint32_t count = plan.early.count;
     cr_assert(!order_rehearse(&facts, &plan) && plan.early.count == count);
 }

@@ -17,13 +17,14 @@ static void give(struct rig_wish wish)
 
 static void run_to(enum cluster_step step)
 {
-    cr_assert(rig_run_to(step), "%s", rig.verdict.text);
+    cr_assert(rig_run_to(step), "%s", rig.verdict.reason.text);
 }
 
 static void expect_wait(enum order_wait wait, uint32_t subject)
 {
     cr_assert_not(rig_run_to(CLUSTER_STEP_END));
-    cr_assert(rig.verdict.wait == wait && rig.verdict.subject == subject, "%s", rig.verdict.text);
+    cr_assert(rig.verdict.wait == wait && rig.verdict.subject == subject, "%s",
+              rig.verdict.reason.text);
 }
 
 static void expect_replicas(uint32_t least, uint32_t most)
@@ -113,7 +114,7 @@ Test(order_step, each_wait_has_its_reason_and_ends_with_it)
     expect_wait(ORDER_WAIT_NODE, 2);
     rig_set_liveness(2, CLUSTER_FULL);
     expect_wait(ORDER_WAIT_NO_PLAN, 0);
-    cr_assert_not_null(strstr(rig.verdict.text, "room"));
+    cr_assert_not_null(strstr(rig.verdict.reason.text, "room"));
     rig_set_liveness(2, CLUSTER_ALIVE);
     rig.map.moves.paused = true;
     expect_wait(ORDER_WAIT_PAUSED, 0);
@@ -216,7 +217,7 @@ static const char *play(void)
     bool is_cancelled = false;
     for (uint32_t i = 0; cluster_order_is_under_way(&rig.map.order); i++) {
         if (i == 2000)
-            return rig.verdict.text;
+            return rig.verdict.reason.text;
         draw_usage();
         if (i == cancel_at)
             is_cancelled = rig_cancel() == TORC_OK;

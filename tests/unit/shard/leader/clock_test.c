@@ -110,8 +110,9 @@ static void pulse(uint64_t age_ms)
 
 static void expect_text(const char *part)
 {
-    char text[WIRE_NO_TIME_TEXT_SIZE];
-    shard_clocks_explain(&clocks, now_ms, text);
+    const struct wire_reason reason = shard_clocks_explain(&clocks, now_ms);
+    const char *text = reason.text;
+    cr_assert_lt(strlen(text), WIRE_NO_TIME_TEXT_SIZE);
     cr_assert(part[0] == '\0' ? text[0] == '\0' : strstr(text, part) != NULL, "%s", text);
 }
 

@@ -428,7 +428,7 @@ Test(moves, a_full_disk_takes_nothing)
     cr_assert_eq(status.state, MOVE_OWNED);
     cr_assert_eq(status.from, A);
     cr_assert_eq(status.to, B);
-    cr_assert_not_null(status.obstacle);
+    cr_assert_neq(status.obstacle, WIRE_TROUBLE_NONE);
     cr_assert_eq(log_of(&world, B, 5)->state, MOVE_AWAY);
     group_of(&world, B)->full = false;
     run(&world, 2000);
@@ -457,7 +457,7 @@ Test(moves, a_group_that_is_ahead_gives_and_takes_nothing)
                 run(&world, 1);
                 is_named |= shard_moves_status(group_of(&world, A)->moves, &(struct move_cursor){0},
                                                &status) &&
-                            status.obstacle != NULL && strstr(status.obstacle, "is ahead") != NULL;
+                            strstr(wire_trouble_text(status.obstacle), "is ahead") != NULL;
             }
             cr_assert(is_named, "group %u, vnode %u", ahead, vnode);
             cr_assert_eq(log_of(&world, A, vnode)->state, MOVE_OWNED);

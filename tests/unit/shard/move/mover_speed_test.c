@@ -482,7 +482,8 @@ Test(mover_speed, a_stalled_destination_holds_up_no_other)
         cr_assert_not(run_until_all(&world.arrived, 2500));
         cr_expect_eq(world.arrived, 256, "case %u: %u have arrived", third, world.arrived);
         for (struct move_cursor at = {0}; move_mover_status(world.from.mover, &at, &status);)
-            cr_assert(status.to != 3 || (status.obstacle != NULL && status.sent_bytes == 0));
+            cr_assert(status.to != 3 ||
+                      (status.obstacle != WIRE_TROUBLE_NONE && status.sent_bytes == 0));
         world_end();
     }
 }
@@ -505,7 +506,7 @@ Test(mover_speed, copies_that_wait_for_a_silent_group_hold_up_no_other)
     cr_expect_eq(world.arrived, 128);
     cr_expect_geq(most, 8);
     for (struct move_cursor at = {0}; move_mover_status(world.from.mover, &at, &status);)
-        cr_assert(status.to != 3 || status.obstacle != NULL);
+        cr_assert(status.to != 3 || status.obstacle != WIRE_TROUBLE_NONE);
     world_end();
 }
 
@@ -698,7 +699,7 @@ static bool obstacle_is_named(void)
     bool named = false;
     while (!run_until_all(&world.arrived, 10) && world.now_ms < 120000)
         named |= move_mover_status(world.from.mover, &(struct move_cursor){0}, &status) &&
-                 status.obstacle != NULL;
+                 status.obstacle != WIRE_TROUBLE_NONE;
     return named;
 }
 

@@ -83,7 +83,7 @@ Test(mover, one_full_disk_holds_up_nobody_else)
     run(world, 200);
     cr_assert(move_mover_status(world->groups[0].mover, &(struct move_cursor){0}, &status));
     cr_assert_eq(status.vnode, 0);
-    cr_assert_not_null(status.obstacle);
+    cr_assert_neq(status.obstacle, WIRE_TROUBLE_NONE);
     order(world, 3, 3);
     run(world, 500);
     cr_assert_eq(world->groups[2].vnodes[3].log.state, MOVE_OWNED);
@@ -303,7 +303,7 @@ Test(mover, a_copy_that_differs_is_kept)
         cr_assert(move_mover_status(from->mover, &(struct move_cursor){0}, &status));
         cr_assert(status.differs);
         cr_assert_eq(status.state, MOVE_LEAVING);
-        cr_assert_not_null(status.obstacle);
+        cr_assert_neq(status.obstacle, WIRE_TROUBLE_NONE);
         cr_assert(move_mover_wants_pause(from->mover));
         lead_again(world, from);
     }
@@ -336,7 +336,7 @@ Test(mover, a_pause_keeps_what_cannot_be_compared)
     cr_assert_eq(state_of(from, 0), MOVE_SEALED);
     cr_assert(move_mover_status(from->mover, &(struct move_cursor){0}, &status));
     cr_assert_not(status.differs);
-    cr_assert_not_null(status.obstacle);
+    cr_assert_neq(status.obstacle, WIRE_TROUBLE_NONE);
     world->paused = false;
     move_mover_mapped(from->mover);
     run(world, 500);

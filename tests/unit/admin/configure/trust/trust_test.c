@@ -22,13 +22,11 @@ static int cert(const char *line)
 static const char *flaw_of(const char *standby, uint64_t source)
 {
     static struct admin_status status;
-    static char text[1024];
+    static struct admin_text flaw;
     base_put_le64(status.cluster.bytes, admin_sites_own(standby));
-    char *flaw = admin_trust_flaw(&(struct admin_trust_pair){
+    flaw = admin_trust_flaw(&(struct admin_trust_pair){
         .standby = &status, .standby_profile = standby, .source = source});
-    snprintf(text, sizeof(text), "%s", flaw != NULL ? flaw : "");
-    free(flaw);
-    return text;
+    return flaw.text;
 }
 
 static void expect_flaw(const char *standby, const char *source, const char *words)

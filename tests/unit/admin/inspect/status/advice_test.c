@@ -104,7 +104,7 @@ Test(advice, the_command_in_the_trouble_of_a_replica_gets_its_numbers)
     static struct admin_health health;
     site_make(3, 1, 3);
     site_replica(3, 1)->lost = true;
-    WIRE_TROUBLE_SET(site_replica(3, 1), WIRE_TROUBLE_DATA_LOST);
+    WIRE_TROUBLE_SET(site_replica(3, 1), trouble, WIRE_TROUBLE_DATA_LOST);
     admin_health_judge(&site.status, &health);
     cr_assert_not_null(strstr(health.problems[0].text, "; `torc-admin replica replace 1 3` gives"),
                        "%s", health.problems[0].text);

@@ -468,7 +468,7 @@ Test(health, troubles_have_codes_in_all_versions, .init = set_up)
     for (uint32_t version = 0; version < 3; version++) {
         const uint32_t unknown = version == 0 ? 0 : WIRE_TROUBLE_COUNT;
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-            WIRE_TROUBLE_SET(&reported[1], cases[i].trouble);
+            WIRE_TROUBLE_SET(&reported[1], trouble, cases[i].trouble);
             reported[1].trouble_code = version == 1 ? cases[i].trouble : unknown;
             reported[1].lost = cases[i].lost;
             reported[1].has_generation = cases[i].runs;
@@ -481,14 +481,14 @@ Test(health, troubles_have_codes_in_all_versions, .init = set_up)
             cr_assert_str_eq(admin_code_row(problem->code)->code, cases[i].code);
         }
         for (uint64_t has_map = 0; has_map <= 1; has_map++) {
-            WIRE_TROUBLE_SET(&reports[2],
+            WIRE_TROUBLE_SET(&reports[2], trouble,
                              has_map ? WIRE_TROUBLE_REMOVED : WIRE_TROUBLE_STATE_DAMAGED);
             reports[2].trouble_code = version == 1 ? reports[2].trouble_code : unknown;
             reports[2].map_version = has_map;
             expect_code(has_map ? "node_removed" : "state_damaged", 3, NONE, ADMIN_DEGRADED);
         }
     }
-    WIRE_TROUBLE_SET(&reports[2], WIRE_TROUBLE_RETIRED);
+    WIRE_TROUBLE_SET(&reports[2], trouble, WIRE_TROUBLE_RETIRED);
     expect_code("node_inactive", 3, NONE, ADMIN_DEGRADED);
 }
 

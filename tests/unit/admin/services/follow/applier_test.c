@@ -112,7 +112,7 @@ Test(applier, advises_raising_a_limit)
     const char *trouble = apply(WRONG);
     cr_assert_not_null(strstr(trouble, "Raise the limit"));
     admin_cluster_option_add("--key-file", "k"); /* As `status` has it. */
-    cr_assert_not_null(strstr(admin_worded(trouble, reason).text,
+    cr_assert_not_null(strstr(admin_worded(reason).text,
                               ". Raise the limit with `torc-admin limits --key-file k`, and run"));
 }
 

@@ -30,7 +30,7 @@ Test(recorder_archive, a_full_archive_loses_nothing)
     rig_run(10000);
     cr_assert(rig.status->failed_tries - failed < 10 && rig_row_objects() == 0);
     const Torc__Wire__ToolReport *report = trio_status(rig.trio, 1)->tools[0];
-    cr_assert_str_eq(report->trouble, "no space");
+    cr_assert_str_eq(report->trouble, "the archive cannot be used: no space");
     cr_assert_str_eq(report->phase, "waiting for the archive");
     rig.runs_job = NULL;
     rig_expect_model();
@@ -47,7 +47,8 @@ Test(recorder_archive, images_are_read_again_after_a_failure)
     rig_run(3000);
     uint32_t missing = rig.state->head.vnodes_missing;
     cr_assert(missing > 0 && rig.status->images > 0);
-    cr_assert_str_eq(trio_status(rig.trio, 1)->tools[0]->trouble, "no space");
+    cr_assert_str_eq(trio_status(rig.trio, 1)->tools[0]->trouble,
+                     "the archive cannot be used: no space");
     rig.runs_job = NULL;
     rig_expect_model();
     cr_assert_leq(rig.status->images, rig.state->vnode_count);

@@ -175,9 +175,13 @@ Test(recorder_gaps, rows_that_stay_wrong_are_reported_with_a_code)
     changes_left = 1000;
     rig_run(5000);
     const Torc__Wire__ToolReport *report = trio_status(rig.trio, 1)->tools[0];
-    cr_assert_eq(report->trouble_code, WIRE_TROUBLE_RUN_VERIFY, "%s: %s", report->trouble,
+    cr_assert_eq(report->trouble_code, WIRE_TROUBLE_CUT_SUM_DIFFERS, "%s: %s", report->trouble,
                  rig.notes);
-    cr_assert_str_eq(report->trouble + report->trouble_detail_size, "; run `torc-admin verify`");
+    /* The node has relayed the arguments too. */
+    const struct wire_reason reason = WIRE_REASON_GET(report, trouble);
+    cr_assert_eq(reason.code, WIRE_TROUBLE_CUT_SUM_DIFFERS);
+    cr_assert_str_eq(reason.text, report->trouble);
+    cr_assert_not_null(strstr(report->trouble, "; run `torc-admin verify`"));
 }
 
 /* Changes the flag of the first record with that name. */

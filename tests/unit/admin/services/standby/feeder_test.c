@@ -86,8 +86,9 @@ Test(standby_feeder, a_full_disk_ends_the_load_with_its_reason)
 {
     answer(WIRE_REFUSED, TORC_FULL);
     struct admin_feeder_failure failure = admin_feeder_failure(feeder, PATIENCE_MS, now_ms);
-    cr_assert(failure.status == ADMIN_FEEDER_REFUSED && strstr(failure.why.text, "disk") != NULL);
-    cr_assert_eq(failure.why.code, WIRE_TROUBLE_STANDBY_DISK_FULL);
+    cr_assert(failure.status == ADMIN_FEEDER_REFUSED &&
+              strstr(wire_trouble_text(failure.why), "disk") != NULL);
+    cr_assert_eq(failure.why, WIRE_TROUBLE_STANDBY_DISK_FULL);
     cr_assert_eq(admin_feeder_tick(feeder, true /* flushes */, now_ms + PATIENCE_MS), BASE_NEVER);
 }
 
@@ -99,8 +100,9 @@ Test(standby_feeder, silent_voters_are_tried_in_turn_and_a_stall_is_explained)
     cr_assert_eq(tried, 0xE);
     answer(WIRE_BUSY, WIRE_BUSY_STUCK);
     cr_assert_eq(admin_feeder_failure(feeder, PATIENCE_MS, now_ms).status, ADMIN_FEEDER_OK);
-    cr_assert_not_null(
-        strstr(admin_feeder_failure(feeder, PATIENCE_MS, now_ms + PATIENCE_MS).why.text, "locked"));
+    cr_assert_not_null(strstr(
+        wire_trouble_text(admin_feeder_failure(feeder, PATIENCE_MS, now_ms + PATIENCE_MS).why),
+        "locked"));
 }
 
 /* A command's first request comes before its connections stand. */

@@ -42,7 +42,7 @@ static const char *step(void)
     if (next.action == SHARD_MEMBERS_HAND_OVER)
         return "hand over";
     if (next.action == SHARD_MEMBERS_STAY)
-        return next.obstacle == NULL ? "" : next.obstacle;
+        return wire_trouble_text(next.obstacle);
     cr_assert(consensus_members_follow(&members, &next.members));
     members = next.members;
     memset(text, 0, sizeof(text));

@@ -182,6 +182,10 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
     reply.level_max = TORC_LEVEL_MAX;
     reply.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, storage};
     reply.map_version = mock->map->version;
+    if (mock->options.outdates_reports) {
+        reply.level = mock->map->feature_level;
+        mock->map->version++;
+    }
     reply.n_replicas = mock->map->n_groups;
     reply.replicas = pointers;
     answer(mock, route, WIRE_TYPE_STATUS, &reply.base, base_bytes_of(NULL, 0));

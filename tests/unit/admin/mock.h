@@ -38,6 +38,8 @@ struct mock_options {
     struct mock_rows new_rows; /* Its rows in the other shards. */
     const Torc__Wire__ToolReport *tool; /* The report of a service that the node has, or NULL. */
     bool no_placement_leader;
+    bool
+        outdates_reports; /* The map changes right after each status. The status has the map's level. */
     uint32_t leaderless_statuses; /* So many first answers show no leader of any group. */
     bool short_scans;             /* A SCAN covers one vnode, as after many deletes. */
     struct move_load load;        /* The load of every leader. */

@@ -184,3 +184,18 @@ Test(upgrade, a_map_that_stays_below_the_level_is_the_reason)
     mock_stop(&mock);
     cr_assert_not_null(strstr(error.text, "no node answers with a map"), "%s", error.text);
 }
+
+/* While vnodes move, no node's report is as new as the map that the command gets afterwards. */
+Test(upgrade, later_maps_do_not_keep_it_waiting)
+{
+    static struct mock mock;
+    static struct admin_view view;
+    struct admin_error error = {0};
+    mock_start(&mock, &(struct mock_options){.shards = 1, .outdates_reports = true});
+    cr_assert_eq(admin_view_open(&view, &(struct admin_target_options){mock.address, NULL}), 0);
+    options.deadline_ms = admin_now_ms() + 30000;
+    cr_assert(admin_upgrade_raise(&view.status, TORC_LEVEL_MAX, &options, &error), "%s",
+              error.text);
+    admin_view_close(&view);
+    mock_stop(&mock);
+}

@@ -346,8 +346,9 @@ static void go_on(struct router_batch *batch)
 static void step_note(struct router_batch *batch)
 {
     struct router_transactions *all = router_transactions_of(batch->router);
+    enum { STEP_US_MAX = 500000 }; /* A longer step has waited for a lock or an election. */
     uint64_t took_us = batch->router->now_us - batch->stepped_us;
-    if (batch->stepped_us != 0 && batch->failure.type == 0)
+    if (batch->stepped_us != 0 && took_us <= STEP_US_MAX)
         all->slowest_step_us = took_us > all->slowest_step_us
                                    ? took_us
                                    : all->slowest_step_us - all->slowest_step_us / 32;

@@ -722,7 +722,7 @@ static void pattern_keep(struct router *router, const struct router_transaction 
 }
 
 /* A batch that is only slow keeps its claims, or the next one on its keys would conflict with it. One that is stuck, as
- * behind a lock on another key, loses them. Those that wait for it always keep half of their timeout. */
+ * behind a lock on another key, loses them. No batch keeps them for more than half of a timeout. */
 static uint64_t claims_lapse_at_us(const struct router_batch *batch)
 {
     const struct router *router = batch->router;

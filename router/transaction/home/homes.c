@@ -47,7 +47,7 @@ const struct router_home *router_home_of(const struct router *router,
     for (size_t i = 0; i < transaction->claim_count; i++) {
         const struct router_home *home = router_home_of_key(router, transaction->claims[i].hash);
         if (home != NULL && (best == NULL || home->rank < best->rank ||
-                             (home->rank == best->rank && home->until_us > best->until_us)))
+                             (home->rank == best->rank && home->announced_us > best->announced_us)))
             best = home;
     }
     return best;
@@ -56,17 +56,21 @@ const struct router_home *router_home_of(const struct router *router,
 static void home_note(struct router *router, struct router_home home)
 {
     const struct router_home *known = router_home_of_key(router, home.key_hash);
+    home.announced_us = router->now_us;
     home.until_us = router->now_us + ROUTER_HOME_US;
     if (known == NULL || home.rank <= known->rank)
         homes_make(router)->by_hash[home.key_hash % HOMES_COUNT] = home;
 }
 
+/* No announcement outlasts a timeout, or a slow home would keep keys that need none any more. */
 static void homes_end_at(struct router *router, uint64_t home, uint64_t until_us)
 {
     struct router_homes *homes = router_transactions_of(router)->homes;
+    uint64_t life_us = ROUTER_HOME_US + (router_deadline_us(router) - router->now_us);
     for (size_t i = 0; homes != NULL && i < HOMES_COUNT; i++) {
-        if (homes->by_hash[i].router == home && router->now_us < homes->by_hash[i].until_us)
-            homes->by_hash[i].until_us = until_us;
+        struct router_home *at = &homes->by_hash[i];
+        if (at->router == home && router->now_us < at->until_us)
+            at->until_us = base_earlier(until_us, at->announced_us + life_us);
     }
 }
 
@@ -135,10 +139,9 @@ void router_homes_announce(const struct router_batch *batch)
         if (!is_shared && at->conflicts < hot_from)
             continue;
         const struct router_home *home = router_home_of(router, at);
-        bool is_due = home == NULL
-                          ? at->conflicts >= hot_from
-                          : home->router == router->first_id &&
-                                router->now_us + ROUTER_HOME_US >= home->until_us + REPEAT_US;
+        bool is_due = home == NULL ? at->conflicts >= hot_from
+                                   : home->router == router->first_id &&
+                                         router->now_us >= home->announced_us + REPEAT_US;
         if (is_due && router_handovers_are_possible(router) && needs_home(router, at))
             announce(batch, at,
                      home != NULL ? home->rank : base_prng_next(&router->command_state->prng));

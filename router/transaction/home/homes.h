@@ -18,7 +18,7 @@ struct router_home {
     uint64_t key_hash;
     uint64_t router; /* Its first client id. */
     uint64_t rank;
-    uint64_t until_us;
+    uint64_t announced_us, until_us;
 };
 
 void router_homes_free(const struct base_allocator *allocator, struct router_homes *homes);

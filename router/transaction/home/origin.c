@@ -6,6 +6,7 @@
 #include "router/cache/cache.h"
 #include "router/command/local/time.h"
 #include "router/transaction/blocking/waiters.h"
+#include "router/transaction/commit/round.h"
 #include "router/transaction/home/handover.h"
 #include "router/transaction/home/homes.h"
 
@@ -163,12 +164,11 @@ static void answer_take(struct router *router, struct router_handover *handover,
         handover_end(router, handover, answer->words, NULL);
 }
 
-/* Only the oldest handover counts, so that later ones do not hide its loss. No notice extends the wait beyond a timeout. */
+/* Only the oldest handover counts, so that later ones do not hide its loss. Its transactions must have time left. */
 static void notice_take(const struct router *router, struct reply_row *row, struct base_bytes words)
 {
     const struct router_handover *oldest = row->handovers.first->item;
-    if (router->now_us - oldest->began_us + ROUTER_HANDOVER_US >
-        router_deadline_us(router) - router->now_us)
+    if (!router_round_has_time(router, oldest->first))
         return;
     for (struct base_bytes word; router_remote_word_next(&words, &word);) {
         if (word.size == sizeof(uint64_t) &&

@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "lib/base/hash.h"
 #include "router/transaction/home/homes.h"
 #include "tests/unit/router/two_routers.h"
 
@@ -50,6 +51,38 @@ Test(router_homes, slow_scripts_get_a_home_and_keep_it)
     cr_assert_gt(SUM(guests), guests);
     cr_assert_eq(SUM(recalls), 0);
     cr_assert_eq(SUM(conflicts), conflicts);
+}
+
+static bool knows_home(const struct two_router *at)
+{
+    return router_home_of_key(
+               at->router, base_hash(router_key_in(at->router, 0, base_bytes_text("hot")))) != NULL;
+}
+
+/* A router that has just started knows no home either. */
+Test(router_homes, a_slow_home_repeats_its_announcement)
+{
+    two_make_hot();
+    two_slow_down(two_home, 100 /* ms */);
+    two_slow_down(two_origin, 1 /* ms */);
+    two_send(two_home, 0, script);
+    two_send(two_home, 1, script);
+    two_send(two_origin, 0, script);
+    two_run(10);
+    two_send(two_home, 2, script);
+    router_homes_forget(two_origin->router, two_home->router->first_id);
+    for (int i = 0; i < 3 * TWO_TIMEOUT_MS && !knows_home(two_origin); i++)
+        two_run(1);
+    cr_assert(knows_home(two_origin));
+}
+
+Test(router_homes, the_slow_scripts_of_one_router_do_not_keep_a_home)
+{
+    two_make_hot();
+    two_slow_down(two_home, 100 /* ms */);
+    for (uint64_t from_ms = trio_now_ms(two_trio); trio_now_ms(two_trio) < from_ms + 6000;)
+        cr_assert_eq(two_ask(two_home, 0, script)[0], ':');
+    cr_assert_not(knows_home(two_home));
 }
 
 Test(router_homes, a_key_that_one_router_uses_loses_its_home)

@@ -87,11 +87,11 @@ Test(router_origin, a_slow_home_does_not_hide_a_lost_handover)
     cr_assert_str_eq(two_await(two_origin, 0), ":1\r\n");
 }
 
-Test(router_origin, no_home_keeps_a_guest_beyond_the_timeout)
+Test(router_origin, notices_count_only_until_the_timeout)
 {
     slow_home(200 /* ms */);
     two_send(two_origin, 0, many_reads);
-    two_run(TWO_TIMEOUT_MS + 1);
+    two_run(TWO_TIMEOUT_MS + HANDOVER_MS);
     cr_assert_eq(router_transactions_of(two_home->router)->guest_count, 1);
     cr_assert_eq(two_origin->router->stats.recalls, 1);
 }

@@ -11,7 +11,8 @@ enum {
     WORDS_SIZE = 96,
     DEPTH_MAX = 8,
     NUMBER_SIZE = 21,
-    RESERVE = 8 * NUMBER_SIZE, /* A long text leaves room for the later arguments of its row. */
+    ARGUMENT_SIZE_MIN =
+        64, /* A long text leaves so much room for each later argument of its row. */
 };
 
 static const char *const texts[] = {
@@ -126,13 +127,14 @@ static void number_put(struct wire_reason *reason, char kind, uint64_t number)
     text_put(reason, digits, 0 /* reserve */);
 }
 
-static void cause_put(struct wire_reason *reason, const struct wire_reason *cause)
+static void cause_put(struct wire_reason *reason, const struct wire_reason *cause, size_t reserve)
 {
-    const bool keeps_code = cause->code != WIRE_TROUBLE_NONE &&
-                            reason->size + cause->size + RESERVE < sizeof(reason->arguments);
+    const bool keeps_code =
+        cause->code != WIRE_TROUBLE_NONE &&
+        reason->size + cause->size + NUMBER_SIZE + reserve < sizeof(reason->arguments);
     number_put(reason, 'u', keeps_code ? cause->code : WIRE_TROUBLE_QUOTED);
     if (!keeps_code) {
-        text_put(reason, cause->text, RESERVE);
+        text_put(reason, cause->text, reserve);
         return;
     }
     memcpy(reason->arguments + reason->size, cause->arguments, cause->size);
@@ -143,14 +145,18 @@ struct wire_reason wire_reason_of(enum wire_trouble code, const char *format, ..
 {
     TORC_ASSERT(code < WIRE_TROUBLE_COUNT);
     struct wire_reason reason = {.code = code};
+    size_t reserve = 0;
+    for (const char *at = format; *at != '\0'; at++)
+        reserve += *at == '%' ? ARGUMENT_SIZE_MIN : 0;
     va_list arguments;
     va_start(arguments, format);
     for (const char *at = find(format, "%"); *at != '\0'; at = find(at, "%")) {
         at = find(at, "uxsp");
+        reserve -= ARGUMENT_SIZE_MIN;
         if (*at == 's')
-            text_put(&reason, va_arg(arguments, const char *), RESERVE);
+            text_put(&reason, va_arg(arguments, const char *), reserve);
         else if (*at == 'p')
-            cause_put(&reason, va_arg(arguments, const void *));
+            cause_put(&reason, va_arg(arguments, const void *), reserve);
         else
             number_put(&reason, *at,
                        at[-1] == 'l' ? va_arg(arguments, uint64_t) : va_arg(arguments, unsigned));

@@ -222,7 +222,7 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
 void mover_source_answered(struct move_mover *mover, const struct move_message *message);
 void mover_source_turn(struct move_mover *mover, const struct move_turn *turn);
 void mover_source_fini(struct move_mover *mover);
-/* Returns why a copy does not end, for people, or NULL. */
+/* Returns why a copy does not end. */
 enum wire_trouble mover_source_obstacle(const struct move_mover *mover,
                                         const struct mover_copy *copy);
 

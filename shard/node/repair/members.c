@@ -102,7 +102,7 @@ static bool swap_is_overdue(const struct node_core *node, const struct consensus
     return node->now_ms >= swap->until_ms;
 }
 
-/* Takes the next step. Returns what the group waits for, or NULL. */
+/* Takes the next step. Returns what the group waits for. */
 static enum wire_trouble advance(struct node_repair *repair, struct node_replica *replica,
                                  const struct cluster_map_group *wanted,
                                  const struct consensus_info *info)

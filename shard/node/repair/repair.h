@@ -49,7 +49,7 @@ void node_members_message(const struct consensus_members *members,
                           struct node_members_message *ret_message);
 /* Whether the map waits for a change of members in some group. */
 bool node_members_change(const struct node_repair *repair);
-/* Returns why the members of the replica's group do not change: a static text, or NULL. */
+/* Returns why the members of the replica's group do not change. */
 enum wire_trouble node_change_obstacle(const struct node_replica *replica);
 
 /* snapshots_in.c */

@@ -60,7 +60,7 @@ static void fill_state(const struct node_core *node, const struct node_replica *
 
 struct status_move {
     Torc__Wire__MoveStatus status;
-    struct wire_reason lock;
+    struct wire_reason *lock; /* Or NULL. It is large, and thousands of moves may wait. */
 };
 
 struct status_moves { /* The parts of a replica's status that are about moves. */
@@ -76,6 +76,7 @@ static void fill_move(const struct node_core *node, const struct shard_moves *mo
                       const struct move_status *from, struct status_move *to)
 {
     struct txn_age age;
+    to->lock = NULL;
     torc__wire__move_status__init(&to->status);
     to->status.vnode = from->vnode;
     to->status.state = (uint32_t)from->state;
@@ -89,9 +90,10 @@ static void fill_move(const struct node_core *node, const struct shard_moves *mo
     WIRE_TROUBLE_SET(&to->status, obstacle, from->obstacle);
     if (!from->is_locked || !shard_moves_locked_by(moves, from->vnode, &age))
         return;
-    to->lock =
+    to->lock = base_alloc(node->allocator, sizeof(*to->lock));
+    *to->lock =
         WIRE_REASON(VNODE_LOCKED, age.number, age.client_high, age.client_low, node_txn_id(&age));
-    WIRE_REASON_SET(&to->status, obstacle, &to->lock);
+    WIRE_REASON_SET(&to->status, obstacle, to->lock);
 }
 
 /* Adds what the replica has counted while it led. It may not lead any more. */
@@ -145,6 +147,8 @@ static void fill_moves(const struct node_core *node, const struct node_replica *
 
 static void free_moves(const struct node_core *node, const struct status_moves *moves)
 {
+    for (size_t i = 0; i < moves->count; i++)
+        base_free(node->allocator, moves->list[i].lock, sizeof(struct wire_reason));
     base_free(node->allocator, moves->list, moves->count * sizeof(*moves->list));
     base_free(node->allocator, moves->pointers, moves->count * sizeof(Torc__Wire__MoveStatus *));
     base_free(node->allocator, moves->outages, moves->outage_count * sizeof(*moves->outages));

@@ -85,7 +85,8 @@ Test(wire_troubles, long_arguments_are_cut_and_the_later_ones_stay)
     const struct wire_reason full = WIRE_REASON(SPOOL_DISK_FULL, path, 64);
     cr_assert_not_null(strstr(full.text, "xx is full; the tool leaves 64 MiB free."));
     expect_round_trip(full, full.text);
-    const struct wire_reason texts = WIRE_REASON(SPOOL_FAILS, path, path, path);
+    const struct wire_reason texts = WIRE_REASON(SPOOL_FAILS, path, path, "Permission denied");
+    cr_assert_not_null(strstr(texts.text, "xx: Permission denied"));
     expect_round_trip(texts, texts.text);
     const struct wire_reason outer = WIRE_REASON(USERS_UNRESTORED, WIRE_CAUSE(texts));
     expect_round_trip(outer, outer.text);

@@ -8,7 +8,6 @@
 
 #include "admin/data/source/position.h"
 
-/* The `--finish` of 0.23 looks for this beginning in the follower's report. */
 enum { ADMIN_SOURCE_WATCHED_MAX = 32 };
 
 struct admin_source_watched {

@@ -105,10 +105,10 @@ static struct admin_text work_text(const struct tool *tool)
     struct admin_text text = {""};
     uint32_t missing = tool->report->vnodes_missing;
     if (missing > 0)
-        admin_text_add(&text, "; %s %s an image", admin_count(missing).text,
-                       missing == 1 ? "vnode needs" : "vnodes need");
+        text = ADMIN_ROW_TEXT(IMAGES_MISSING, admin_count(missing).text,
+                              missing == 1 ? "vnode needs" : "vnodes need");
     if (tool->trouble.text[0] != '\0')
-        admin_text_add(&text, "; the last try failed");
+        admin_text_add(&text, "%s", ADMIN_ROW_TEXT(TRY_FAILED).text);
     return text;
 }
 
@@ -154,25 +154,25 @@ struct promotion {
 static struct promotion promotion_of(const struct admin_status *status, const struct tool *tool)
 {
     if (is_superseded(status->map))
-        return (struct promotion){true, {"its own standby was promoted"}};
+        return (struct promotion){true, ADMIN_ROW_TEXT(UNFIT_SUPERSEDED)};
     const struct cluster_map_group *leaderless = admin_status_leaderless(status);
     if (leaderless != NULL)
-        return (struct promotion){true, admin_text("shard %u has no leader", leaderless->id)};
+        return (struct promotion){true, ADMIN_ROW_TEXT(UNFIT_LEADERLESS, leaderless->id)};
     if (tool->report == NULL || tool->silent_ms >= SILENT_MS)
         return (struct promotion){.is_known = false};
     switch (tool->report->promotion) {
     case ADMIN_PROMOTION_POSSIBLE:
         return (struct promotion){.is_known = true};
     case ADMIN_PROMOTION_NO_POINT:
-        return (struct promotion){true, {"it has no point"}};
+        return (struct promotion){true, ADMIN_ROW_TEXT(UNFIT_NO_POINT)};
     case ADMIN_PROMOTION_LOADS_IMAGES:
-        return (struct promotion){true, {"it is loading images"}};
+        return (struct promotion){true, ADMIN_ROW_TEXT(UNFIT_LOADS_IMAGES)};
     case ADMIN_PROMOTION_BETWEEN_POINTS:
-        return (struct promotion){true, {"it is between two points"}};
+        return (struct promotion){true, ADMIN_ROW_TEXT(UNFIT_BETWEEN_POINTS)};
     case ADMIN_PROMOTION_CLOCKS_BEHIND:
         return (struct promotion){
-            true, admin_text("the clocks of the source's shards are %s ahead of its own",
-                             admin_duration(tool->report->promotion_wait_ms).text)};
+            true,
+            ADMIN_ROW_TEXT(UNFIT_CLOCKS, admin_duration(tool->report->promotion_wait_ms).text)};
     default:
         return (struct promotion){.is_known = false};
     }
@@ -354,9 +354,9 @@ static struct admin_text delay_text(const struct tool *tool)
 {
     struct admin_text text = work_text(tool);
     if (tool->silent_ms >= QUIET_MS)
-        admin_text_add(&text, "; no recorder has reported %s", silence_text(tool).text);
+        admin_text_add(&text, "%s", ADMIN_ROW_TEXT(RECORDER_QUIET, silence_text(tool).text).text);
     else if (tool->phase.text[0] != '\0')
-        admin_text_add(&text, "; the recorder is %s", tool->phase.text);
+        admin_text_add(&text, "%s", ADMIN_ROW_TEXT(RECORDER_PHASE, tool->phase.text).text);
     return text;
 }
 

@@ -71,8 +71,8 @@ static void note_missing_room(const struct admin_status *status,
                                      : report->rebuilds_missing_bytes;
         progress->lacks_room = missing > 0;
         if (progress->lacks_room)
-            ADMIN_APPEND(progress->text, ", and the disk of node %u lacks %s of room", report->node,
-                         admin_bytes(missing).text);
+            ADMIN_APPEND(progress->text, "%s",
+                         ADMIN_ROW_TEXT(AWAITS_ROOM, report->node, admin_bytes(missing).text).text);
     }
 }
 
@@ -98,8 +98,7 @@ void admin_status_order_progress(const struct admin_status *status,
                                       .is_blocked = !is_led};
     if (told == NULL || told->number != order->number) {
         set_texts(ret_progress, cluster_step_name(order->step), "unknown",
-                  is_led ? "the leader of shard 0 has not reported yet"
-                         : "shard 0 has no leader that answers");
+                  is_led ? ADMIN_ROW_TEXT(AWAITS_REPORT).text : ADMIN_ROW_TEXT(AWAITS_JUDGE).text);
         return;
     }
     ret_progress->subject = told->subject;

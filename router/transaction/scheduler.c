@@ -629,7 +629,7 @@ static bool is_too_late(const struct router *router, const struct router_transac
 {
     return transaction->writes_to_shards && transaction->waiter == NULL &&
            transaction->receipt == NULL && transaction->long_since_us == 0 &&
-           router_throttle_is_on(router) && !router_round_has_time(router, transaction);
+           router_throttle_is_on(router) && !router_transaction_has_time(router, transaction);
 }
 
 /* Chooses the kind of batch for a waiting transaction, and puts it into one or fails it. False: it goes on waiting.

@@ -200,15 +200,6 @@ uint64_t router_rounds_patience_us(const struct router *router)
     return patience_us > least_us ? patience_us : least_us;
 }
 
-/* The wait in its own pipeline does not count, while that gets on. */
-bool router_round_has_time(const struct router *router,
-                           const struct router_transaction *transaction)
-{
-    uint64_t timeout_us = (uint64_t)router->config.courier.request_timeout_ms * 1000;
-    return transaction->deadline_us > router->now_us ||
-           transaction->call->connection->progress_us + timeout_us > router->now_us;
-}
-
 /* The answer to a pop has the only copy of its element, and only an ordinary request can ask for that after its deadline.
  * An EXEC with LRANGE and LTRIM is such a pop. */
 bool router_round_admits(const struct router *router, const struct router_transaction *transaction)
@@ -219,7 +210,7 @@ bool router_round_admits(const struct router *router, const struct router_transa
         (transaction->is_pipelined || transaction->reads_and_removes ? 0 : ROUTER_RETURNS_VALUES);
     return (transaction->traits & ~allowed) == 0 && !transaction->takes &&
            !transaction->publishes && !transaction->avoids_company && transaction->waiter == NULL &&
-           transaction->receipt == NULL && router_round_has_time(router, transaction) &&
+           transaction->receipt == NULL && router_transaction_has_time(router, transaction) &&
            !(transaction->has_ranges && transaction->call->connection->has_large_ranges);
 }
 

@@ -20,9 +20,6 @@ bool router_rounds_exist(const struct router *router);
 bool router_rounds_are_possible(const struct router *router);
 /* A few times as long as recent rounds have taken, and at least half a second. */
 uint64_t router_rounds_patience_us(const struct router *router);
-/* Whether the transaction's timeout has not passed. A round that begins has a whole timeout of its own. */
-bool router_round_has_time(const struct router *router,
-                           const struct router_transaction *transaction);
 /* Whether the transaction may be in a round, if the batch is direct. */
 bool router_round_admits(const struct router *router, const struct router_transaction *transaction);
 /* Whether a direct batch has several keys, and could go as a round if it meets one. */

@@ -6,7 +6,6 @@
 #include "router/cache/cache.h"
 #include "router/command/local/time.h"
 #include "router/transaction/blocking/waiters.h"
-#include "router/transaction/commit/round.h"
 #include "router/transaction/home/handover.h"
 #include "router/transaction/home/homes.h"
 
@@ -168,7 +167,7 @@ static void answer_take(struct router *router, struct router_handover *handover,
 static void notice_take(const struct router *router, struct reply_row *row, struct base_bytes words)
 {
     const struct router_handover *oldest = row->handovers.first->item;
-    if (!router_round_has_time(router, oldest->first))
+    if (!router_transaction_has_time(router, oldest->first))
         return;
     for (struct base_bytes word; router_remote_word_next(&words, &word);) {
         if (word.size == sizeof(uint64_t) &&

@@ -125,6 +125,15 @@ bool router_transaction_lacks_leader(const struct router *router,
     return false;
 }
 
+/* The wait in its own pipeline does not count, while that gets on. */
+bool router_transaction_has_time(const struct router *router,
+                                 const struct router_transaction *transaction)
+{
+    uint64_t timeout_us = (uint64_t)router->config.courier.request_timeout_ms * 1000;
+    return transaction->deadline_us > router->now_us ||
+           transaction->call->connection->progress_us + timeout_us > router->now_us;
+}
+
 static unsigned traits_of(struct router *router, const struct router_statement *statement,
                           bool in_exec)
 {

@@ -270,6 +270,9 @@ bool router_transaction_has_claimed(const struct router_transaction *transaction
 /* Whether it needs a group without a leader. Transactions on healthy groups must not share its fate. */
 bool router_transaction_lacks_leader(const struct router *router,
                                      const struct router_transaction *transaction);
+/* Whether its timeout has not passed. */
+bool router_transaction_has_time(const struct router *router,
+                                 const struct router_transaction *transaction);
 /* A shard has refused its values. Makes it, and the later commands of its pipeline, read their values before a commit. */
 void router_transaction_expect_large_values(struct router_transaction *transaction);
 /* Returns how many transactions a batch may have that this one joins now. */

@@ -34,6 +34,17 @@ static void scan_end(struct job *job, struct sim_cursors *scan)
     job->sim->coverage->sets_scanned++;
 }
 
+static void stepped(struct job *job);
+
+static void step_send(struct job *job)
+{
+    struct sim_cursors *scan = &job->sim->jobs->cursors;
+    scan->is_busy = true;
+    job_add(job, "SSCAN t:u %llu COUNT %u", (unsigned long long)scan->cursor,
+            1 + job_draw(job, STEP_COUNT_MAX));
+    job_send(job, JOB_WORDS | JOB_READS, stepped);
+}
+
 static void stepped(struct job *job)
 {
     struct sim_cursors *scan = &job->sim->jobs->cursors;
@@ -54,6 +65,9 @@ static void stepped(struct job *job)
     else if (cursor <= scan->cursor)
         job_fail(job, "the cursor does not advance");
     scan->cursor = cursor;
+    /* A run has few of these jobs. With one step in each, hardly any scan would reach its end. */
+    if (cursor != 0 && sim_chance(job->sim, 700))
+        step_send(job);
 }
 
 bool cursors_begin(struct job *job)
@@ -70,10 +84,7 @@ bool cursors_begin(struct job *job)
         job_add(job, "%s t:u p%u................", command, job_draw(job, PASSING_COUNT));
         job_send(job, JOB_WORDS, NULL);
     } else {
-        scan->is_busy = true;
-        job_add(job, "SSCAN t:u %llu COUNT %u", (unsigned long long)scan->cursor,
-                1 + job_draw(job, STEP_COUNT_MAX));
-        job_send(job, JOB_WORDS | JOB_READS, stepped);
+        step_send(job);
     }
     return true;
 }

@@ -391,7 +391,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("smoke_test", "1..30", []),
+        ("smoke_test", "1..12", []),
         ("smoke_long_test", "1..200", ["long"]),
     ]
 ]
@@ -406,7 +406,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, consensus, seeds, tags in [
-        ("raft_test", "raft", "1..15", []),
+        ("raft_test", "raft", "1..6", []),
         ("raft_long_test", "raft", "1..280", ["long"]),
         ("mixed_test", "mixed", "1..15", ["quick"]),
         ("mixed_long_test", "mixed", "1..430", ["long"]),
@@ -437,7 +437,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("one_replica_test", "1..15", []),
+        ("one_replica_test", "1..6", []),
         ("one_replica_long_test", "1..140", ["long"]),
     ]
 ]
@@ -452,7 +452,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("zones_test", "1..12", []),
+        ("zones_test", "1..6", []),
         ("zones_long_test", "1..30", ["long"]),
     ]
 ]
@@ -530,7 +530,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, options, tags in [
-        ("old_logs_test", "--consensus mixed --seeds 1..40", []),
+        ("old_logs_test", "--consensus mixed --seeds 1..15", []),
         ("old_logs_long_test", "--consensus mixed --seeds 1..400", ["long"]),
         ("old_logs_raft_long_test", "--consensus raft --seeds 1..100", ["long"]),
         ("old_collections_test", "--collections --consensus mixed --seeds 1..8", []),
@@ -554,13 +554,19 @@ sh_test(
 ]
 
 # Hashes, lists, sets, sorted sets and streams, with tiny pages.
-sh_test(
-    name = "collections_test",
-    size = "medium",
-    srcs = [":sim"],
-    args = ["--collections --consensus mixed --seeds 1..40"],
-    tags = ["harness"],
-)
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--collections --consensus mixed --seeds " + seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("collections_test", "1..10", []),
+        ("collections_long_test", "1..40", ["long"]),
+    ]
+]
 
 # Strings that grow beyond value_size_max.
 sh_test(
@@ -627,14 +633,14 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, size, options, tags in [
-        ("overload_test", "medium", "--seeds 1..9", []),
+        ("overload_test", "medium", "--seeds 1..3", []),
         ("overload_long_test", "large", "--seeds 1..60", ["long"]),
         ("overload_faults_test", "medium", "--random-faults --seeds 1..1", []),
         ("overload_faults_long_test", "large", "--random-faults --seeds 1..30", ["long"]),
     ]
 ]
 
-# One lasting fault of a link or disk. Thirteen seeds have every kind.
+# One lasting fault of a link or disk. Any thirteen seeds in a row have every kind.
 [
     sh_test(
         name = name,
@@ -644,7 +650,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, size, options, tags in [
-        ("partial_test", "medium", "--consensus mixed --seeds 1..13 --seconds 20", []),
+        ("partial_test", "medium", "--consensus mixed --seeds 1..3 --seconds 20", []),
         ("partial_long_test", "large", "--consensus mixed --seeds 1..117", ["long"]),
         ("partial_paxos_long_test", "large", "--consensus paxos --seeds 1..39", ["long"]),
         ("partial_raft_long_test", "large", "--consensus raft --seeds 1..39", ["long"]),
@@ -694,7 +700,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, options, tags in [
-        ("history_test", "--seeds 1..15", []),
+        ("history_test", "--seeds 1..6", []),
         ("history_strings_long_test", "--seeds 1..40", ["long"]),
         ("history_collections_test", "--collections --long --seeds 1..6", []),
         ("history_collections_long_test", "--collections --long --seeds 1..15", ["long"]),

@@ -9,7 +9,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         tags = tags,
     )
     for name, cases, tags in [
-        ("labels_test", ["labels_change"], []),
+        ("labels_test", ["labels_change"], ["long"]),
         ("machines_test", ["a_machine_is_replaced", "a_host_returns_node_by_node", "a_preferred_zone_fails"], ["long"]),
     ]
 ]

@@ -20,4 +20,5 @@ torc_cluster_test(
 torc_python_test(
     name = "rehearse_test",
     script = "rehearse.py",
+    tags = ["long"],
 )

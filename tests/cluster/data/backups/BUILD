@@ -20,6 +20,7 @@ torc_python_test(
     name = "missing_test",
     script = "missing.py",
     data = ["//tests/released:backups"],
+    tags = ["long"],
 )
 
 # Cuts in a series, over the same connections.

@@ -4,6 +4,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
 torc_python_test(
     name = "sources_test",
     script = "sources.py",
+    tags = ["long"],
 )
 
 # The same with the servers that TORC_REDIS_SERVERS names.

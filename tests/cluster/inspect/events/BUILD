@@ -5,6 +5,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
     torc_python_test(
         name = name + "_test",
         script = name + ".py",
+        tags = [] if name in ("members", "process") else ["long"],
     )
     for name in [
         "disks",

@@ -5,7 +5,7 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
         name = name + "_test",
         script = name + ".py",
         data = data,
-        tags = ["long"] if name == "copies" else [],
+        tags = ["long"] if name in ("copies", "alerts") else [],
     )
     for name, data in [
         ("endpoint", ["//docs:reference/metrics.md"]),

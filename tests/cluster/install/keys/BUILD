@@ -22,7 +22,7 @@ cc_binary(
     )
     for name, script, cases, tags in [
         ("refusals_test", "refusals.py", [], []),
-        ("rollout_test", "rollout.py", ["keys_are_turned_on"], []),
+        ("rollout_test", "rollout.py", ["keys_are_turned_on"], ["long"]),
         ("rotation_test", "rollout.py", ["the_cluster_key_is_rotated"], ["long"]),
         ("capture_test", "traffic.py", ["a_capture_shows_nothing_with_keys"], []),
         ("traffic_long_test", "traffic.py", [

@@ -10,6 +10,7 @@ torc_python_test(
         "large.js",
         ":caller",
     ],
+    tags = ["long"],
 )
 
 torc_python_test(

@@ -17,6 +17,7 @@ torc_python_test(
     name = "faults_test",
     script = "faults.py",
     data = [":commands"],
+    tags = ["long"],
 )
 
 # The same for longer, and also with the servers that TORC_REDIS_SERVERS names.

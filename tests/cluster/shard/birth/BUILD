@@ -37,6 +37,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "renew_test",
+    tags = ["long"],
     deps = [
         ":operator",
         "//admin/client",

@@ -88,7 +88,10 @@ sh_test(
     name = "planted_test",
     size = "medium",
     srcs = [":planted"],
-    tags = ["harness"],
+    tags = [
+        "harness",
+        "long",
+    ],
 )
 
 torc_purity_test(

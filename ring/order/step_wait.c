@@ -12,6 +12,7 @@ struct look {
     const struct cluster_order *order;
     struct order_verdict *verdict;
     uint32_t moving_vnodes, moving_replicas;
+    bool moves_vnode[CLUSTER_GROUPS_MAX]; /* The shard gives or gets one. */
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
     struct cluster_disk disks[CLUSTER_MAP_NODES_MAX];
     uint32_t replicas[CLUSTER_MAP_NODES_MAX];
@@ -76,7 +77,8 @@ static void count_moves(struct look *look)
         look->moving_vnodes++;
         look->verdict->bytes_left += bytes;
         look->verdict->vnode_bytes += bytes;
-        gets_vnode[order_group_position(map, map->targets[v])] = true;
+        uint32_t target = order_group_position(map, map->targets[v]);
+        gets_vnode[target] = look->moves_vnode[target] = look->moves_vnode[owner] = true;
     }
     for (uint32_t g = 0; g < map->group_count; g++)
         count_replicas(look, g, gets_vnode[g]);
@@ -152,6 +154,11 @@ static bool vnodes_move(const struct look *look)
     for (uint32_t at = 0; at < look->map->node_count; at++) {
         if (look->gets_vnode[at] && look->liveness[at] == CLUSTER_FULL)
             return found(look, ORDER_WAIT_ROOM, look->map->nodes[at].id);
+    }
+    for (uint32_t g = 0; g < look->map->group_count && !look->map->moves.paused; g++) {
+        const struct cluster_map_group *group = &look->map->groups[g];
+        if (look->moves_vnode[g] && !cluster_repair_has_majority(look->map, look->liveness, group))
+            return found(look, ORDER_WAIT_MAJORITY, group->id);
     }
     return found(look, look->map->moves.paused ? ORDER_WAIT_PAUSED : ORDER_WAIT_VNODES, 0);
 }
@@ -232,7 +239,7 @@ static bool lacks_leader(const struct look *look)
 }
 
 /* Such an order spares the replicas of unreachable nodes, so it needs neither all nodes nor the end of repairs. A shard
- * without a majority holds up only a plan that needs its size or load. */
+ * without a majority holds up only its own moves, and a plan that needs its size or load. */
 static bool one_step_waits(const struct look *look)
 {
     const enum cluster_step own = cluster_order_own_step(look->order);

@@ -144,6 +144,15 @@ Test(order_one_step, a_lost_majority_holds_up_only_a_plan_that_needs_figures)
     cr_assert(!rig_step() && rig.verdict.wait == ORDER_WAIT_MAJORITY);
 }
 
+Test(order_one_step, moves_to_a_shard_without_a_majority_are_blocked)
+{
+    rig_init((struct rig_shape){5, 1, 3, 6});
+    begin(rebalance(CLUSTER_BY_VNODES, 1, 3));
+    cr_assert(!rig_step() && rig.verdict.wait == ORDER_WAIT_VNODES);
+    rig_set_liveness(2 | 4 | 8 | 16, CLUSTER_SILENT);
+    cr_assert(!rig_step() && rig.verdict.wait == ORDER_WAIT_MAJORITY);
+}
+
 /* The previous release would refuse these orders, so no replica may take them at its level. */
 Test(order_one_step, the_new_orders_need_their_level)
 {

@@ -28,7 +28,7 @@
     X(RESHAPING, "reshaping")     /* Shard `subject` is being removed. */                          \
     X(DRAINING, "draining")       /* Node `subject` is being drained or removed. */                \
     X(UNCHOSEN, "unchosen")       /* Shard `subject` has a share that the map cannot explain. */   \
-    X(RESIZING, "resizing")       /* A grow, shrink or replace is under way. */                    \
+    X(RESIZING, "resizing")       /* The map has an order that is under way. */                    \
     X(PAUSED, "paused")                                                                            \
     X(DEGRADED, "degraded")   /* Node `subject` is unreachable or has a trouble. */                \
     X(UPGRADING, "upgrading") /* Node `subject` runs another version, or a newer one. */           \

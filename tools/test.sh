@@ -282,7 +282,7 @@ run_tier() {
 }
 
 # Installs the programs that only tests need, and then runs the checks of the house rules and the tests of the tools. Each
-# of these uses one processor, so they run beside the build and the unit tests. Each check leaves its output in a file.
+# of these uses one processor, so they run beside the build. Each check leaves its output in a file.
 start_checks() {
     mkdir "$work/checks"
     {
@@ -316,7 +316,7 @@ count_checks() {
             passed=$((passed + $(sed -n 's/^Ran \([0-9]*\) test.*/\1/p' "$said")))
         fi
     done
-    printf '%-10s %5d passed %5d failed %5d skipped   %s after the unit tests\n' checks $((passed - passed_before)) \
+    printf '%-10s %5d passed %5d failed %5d skipped   %s after the build\n' checks $((passed - passed_before)) \
         $((failed - failed_before)) "${#skips[@]}" "$(minutes $((SECONDS - started)))"
 }
 
@@ -423,13 +423,13 @@ process_jobs=6 # They often wait. With more at once on two processors, some miss
 open_results
 ((!all || !whole_tree)) || start_checks
 run_build
-# Many tests wait for a mock, a clock or a cluster, so run more of them at once than there are processors.
-run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
 if ((all && whole_tree)); then
     count_checks
     start_tidy
     start_asan_build
 fi
+# Many tests wait for a mock, a clock or a cluster, so run more of them at once than there are processors.
+run_tier unit plain $((3 * both)) "${unit_tags[@]}" purity
 run_tier quick plain $((2 * both)) quick
 if ((every_tier)); then
     # Tests that run alone leave the processors nearly idle. They come first, so that the build with sanitizers gets

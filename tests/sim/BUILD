@@ -723,18 +723,28 @@ sh_test(
     for seed, consensus in [(82, "mixed"), (312, "mixed"), (552, "mixed"), (1015, "paxos")]
 ]
 
-# Seeds that once found a bug.
-sh_test(
-    name = "replay_test",
-    size = "medium",
-    srcs = [":sim"],
-    args = [
-        "--replay",
-        "$(location seeds.txt)",
-    ],
-    data = ["seeds.txt"],
-    tags = ["harness"],
+# Seeds that once found a bug. The newest ones are the most likely to mean the same run still.
+genrule(
+    name = "newest_seeds",
+    srcs = ["seeds.txt"],
+    outs = ["newest_seeds.txt"],
+    cmd = "grep '^[0-9]' $< | tail -n 10 >$@",
 )
+
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [":sim"],
+        args = ["--replay $(location %s)" % seeds],
+        data = [seeds],
+        tags = ["harness"] + tags,
+    )
+    for name, seeds, tags in [
+        ("replay_test", "newest_seeds.txt", []),
+        ("replay_long_test", "seeds.txt", ["long"]),
+    ]
+]
 
 # The same seed gives the same run.
 [

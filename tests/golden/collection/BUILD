@@ -27,5 +27,8 @@ sh_test(
         "writes.txt",
         ":script",
     ],
-    tags = ["golden"],
+    tags = [
+        "golden",
+        "slow",  # With sanitizers, the whole state machine would be compiled again.
+    ],
 )

@@ -48,5 +48,8 @@ sh_test(
         "//docs:reference/problems.md",
         "//docs:reference/settings.md",
     ],
-    tags = ["unit"],
+    tags = [
+        "slow",  # With sanitizers, nearly the whole product would be compiled again.
+        "unit",
+    ],
 )

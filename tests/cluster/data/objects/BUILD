@@ -6,7 +6,10 @@ load("//tests/cluster:defs.bzl", "torc_python_test")
 torc_program_test(
     name = "contract_test",
     size = "small",
-    tags = ["unit"],
+    tags = [
+        "slow",
+        "unit",
+    ],
     deps = [
         "//admin/data/objects",
         "//admin/data/objects:open",

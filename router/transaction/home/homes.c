@@ -150,22 +150,37 @@ void router_homes_announce(const struct router_batch *batch)
 
 /* ---- A slow home ---- */
 
-static bool runs_slow_batch(const struct router *router)
+/* A script may use any key, so its claims do not name all its shards. */
+static bool misses_leader(const struct router_batch *batch)
 {
-    const struct router_transaction *at = router_transactions_of(router)->first;
-    for (; at != NULL; at = at->next) {
-        const struct router_home *home = is_slow(at->batch) ? router_home_of(router, at) : NULL;
-        if (home != NULL && home->router == router->first_id &&
-            !router_transaction_lacks_leader(router, at))
+    const struct router_courier *courier = batch->router->courier;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        if (router_courier_misses_leader(
+                courier, router_courier_key_group(courier, batch->space.rows[i]->key)))
             return true;
     }
     return false;
 }
 
+static bool is_at_home(const struct router *router, const struct router_transaction *transaction)
+{
+    const struct router_home *home = router_home_of(router, transaction);
+    return transaction->guests != NULL || (home != NULL && home->router == router->first_id);
+}
+
 /* A slow batch outlasts an announcement and the patience of its origins. Their recalls would make it fail, and their own
- * runs would conflict with the next one. But a home that misses the leader stays silent, since an origin may reach it. */
+ * runs would conflict with the next one. But a home that misses a leader stays silent, since an origin may reach it. */
 static void notice_send(struct router *router, struct router_homes *homes)
 {
+    const struct router_batch *slow = NULL;
+    for (const struct router_transaction *at = router_transactions_of(router)->first; at != NULL;
+         at = at->next) {
+        if (at->batch == slow || !is_slow(at->batch) || !is_at_home(router, at))
+            continue;
+        slow = at->batch;
+        if (router_transaction_lacks_leader(router, at) || misses_leader(slow))
+            return;
+    }
     const struct router_link *at = router_transactions_of(router)->guests.first;
     struct base_builder words = base_builder_empty(router->allocator);
     for (uint8_t word[sizeof(uint64_t)]; at != NULL; at = at->next) {
@@ -177,7 +192,7 @@ static void notice_send(struct router *router, struct router_homes *homes)
             !router_courier_misses_leader(router->courier, group))
             router_remote_word_append(&words, base_bytes_of(word, sizeof(word)));
     }
-    if (words.size > 0 || runs_slow_batch(router)) {
+    if (words.size > 0 || slow != NULL) {
         homes->own_until_us = router->now_us + ROUTER_HOME_US;
         homes_end_at(router, router->first_id, homes->own_until_us);
         router_remote_send(router, (struct router_remote){.type = ROUTER_REMOTE_HOME_WORKS,

@@ -48,6 +48,8 @@ static void deliver(struct two_router *at)
         envelope.number = ++at->number;
         bool is_early = at->request_period_ms != 0 && envelope.type != WIRE_TYPE_HELLO &&
                         trio_now_ms(two_trio) % at->request_period_ms != 0;
+        if (is_request && at->unreachable_node != 0 && envelope.to_node == at->unreachable_node)
+            continue;
         if (is_request && (at->holds_requests || is_early))
             queue_add(&held, &envelope);
         else if (!is_request || !at->loses_requests ||

@@ -17,6 +17,7 @@ struct two_router {
     bool is_stopped;                    /* It takes no turns, and its messages wait. */
     bool holds_requests, loses_answers; /* Neither touches the messages between routers. */
     bool loses_requests, spares_hellos;
+    uint32_t unreachable_node;  /* Not 0: it loses its requests to that node. */
     uint32_t request_period_ms; /* Not 0: its requests, except HELLOs, leave only so often. */
     bool loses_relayed;         /* The messages of the other router, and those of the sequencer. */
 

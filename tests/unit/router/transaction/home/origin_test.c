@@ -87,6 +87,20 @@ Test(router_origin, a_slow_home_does_not_hide_a_lost_handover)
     cr_assert_str_eq(two_await(two_origin, 0), ":1\r\n");
 }
 
+/* The script finds its keys itself, so the home cannot give it back beforehand. Node N leads shard N. */
+Test(router_origin, a_home_that_misses_the_leader_of_any_key_loses_its_guests)
+{
+    struct router *router = two_home->router;
+    uint32_t group =
+        router_courier_key_group(router->courier, router_key_in(router, 0, base_bytes_text("hot")));
+    slow_home(1 /* ms */);
+    two_home->unreachable_node = group % 3 + 1;
+    uint64_t from_ms = trio_now_ms(two_trio);
+    cr_assert_str_eq(two_ask(two_origin, 0, many_reads), ":1\r\n");
+    cr_assert_lt(trio_now_ms(two_trio), from_ms + TWO_TIMEOUT_MS);
+    cr_assert_eq(two_origin->router->stats.recalls, 1);
+}
+
 Test(router_origin, notices_count_only_until_the_timeout)
 {
     slow_home(200 /* ms */);

@@ -91,7 +91,7 @@ static const char *check_moved(const char *text)
 {
     return strcasecmp(text, "always") == 0
                ? NULL
-               : "always. Move plain clients to the ordinary port, and remove this setting";
+               : "always. Move plain clients to the ordinary port before you set it";
 }
 
 static const char *check_master_name(const char *text)

@@ -585,6 +585,14 @@ uint32_t cluster_leader(const struct cluster *cluster, uint32_t group)
     return leader;
 }
 
+uint32_t cluster_wait_leader(const struct cluster *cluster, uint32_t group)
+{
+    uint32_t leader;
+    while ((leader = cluster_leader(cluster, group)) == 0)
+        cluster_wait_served(cluster, 60000 /* ms */);
+    return leader;
+}
+
 static bool field_is(const json_t *field, int wanted)
 {
     if (wanted == CLUSTER_NULL)

@@ -135,6 +135,8 @@ void cluster_wait_logged(const struct cluster *cluster, const char *id, const ch
 json_t *cluster_status(const struct cluster *cluster);
 /* Returns the node that leads a group and serves it, or 0 if there is none. */
 uint32_t cluster_leader(const struct cluster *cluster, uint32_t group);
+/* The same, but waits out an election. */
+uint32_t cluster_wait_leader(const struct cluster *cluster, uint32_t group);
 
 /* Waits until condition(context) is true. Fails the test with `what` after timeout_ms. */
 void cluster_wait(bool (*condition)(void *context), void *context, uint64_t timeout_ms,

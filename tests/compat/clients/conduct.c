@@ -74,8 +74,7 @@ static struct driver driver_start(const char **arguments)
 static void leader_kill(const struct cluster *cluster)
 {
     char id[CLUSTER_ID_SIZE];
-    uint32_t leader = cluster_leader(cluster, 1);
-    CLUSTER_CHECK(leader != 0);
+    uint32_t leader = cluster_wait_leader(cluster, 1);
     snprintf(id, sizeof(id), "s%u", leader % 1000);
     cluster_signal(cluster, id, SIGKILL);
     cluster_wait_served(cluster, WAIT_MS);

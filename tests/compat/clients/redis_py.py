@@ -78,7 +78,10 @@ def big_values(db):
 
 
 def expiry(db):
-    assert db.set("brief", 1, px=300) and 0 < db.pttl("brief") <= 300
+    began = time.monotonic()
+    assert db.set("brief", 1, px=300)
+    left = db.pttl("brief")  # On a busy machine the key may be gone already, but never before its time.
+    assert 0 < left <= 300 or (left in (0, -2) and time.monotonic() - began >= 0.29), left
     assert db.set("long", 1, ex=100) and 90 < db.ttl("long") <= 100
     assert db.persist("long") and db.ttl("long") == -1
     deadline = time.monotonic() + 10

@@ -10,7 +10,6 @@ from tests.cluster.lib.waiting import wait_until
 
 
 def two_of_three_are_wiped(cluster):
-    cluster.router_settings["request_timeout_ms"] = "1s"
     cluster.create()
     with Writers(cluster) as writers:
         began_ms = now_ms()

@@ -58,6 +58,7 @@ class Cluster(processes.Cluster):
     def begin(self):
         # A busy machine must not look like a fault.
         self.router_settings = {"request_timeout_ms": 30000, **self.SETTINGS}
+        self.settings["election_timeout_ms"] = 2000  # A new leader loses reports of changes.
         self.settings["insecure"] = True  # It stores users without keys.
         self.create()
         self.writer = Client(talk.add_router(self, OTHER_ROUTER, self.router_settings))

@@ -311,10 +311,7 @@ static void leaders_kill(void)
 {
     for (uint32_t group = 1; group <= 3; group++) {
         char id[16];
-        uint32_t leader;
-        while ((leader = cluster_leader(&cluster, group)) == 0)
-            cluster_wait_served(&cluster, SHARED_WAIT_MS);
-        snprintf(id, sizeof(id), "s%u", leader);
+        snprintf(id, sizeof(id), "s%u", cluster_wait_leader(&cluster, group));
         cluster_signal(&cluster, id, SIGKILL);
         cluster_wait(has_taken, &(unsigned){jobs.taken + 30}, SHARED_WAIT_MS, "the workers go on");
         cluster_restart(&cluster, id);

@@ -168,7 +168,7 @@ static void wait_calls(struct test *test, uint64_t more)
 
 static void leader_id(const struct test *test, uint32_t group, char id[CLUSTER_ID_SIZE])
 {
-    uint32_t node = cluster_leader(&test->cluster, group);
+    uint32_t node = cluster_wait_leader(&test->cluster, group);
     CLUSTER_CHECK(node >= 1 && node <= test->cluster.nodes);
     snprintf(id, CLUSTER_ID_SIZE, "s%u", node % 100);
 }
@@ -195,7 +195,7 @@ static void leaders_are_killed(struct test *test)
 static void stale_reads_go_on(struct test *test)
 {
     char id[CLUSTER_ID_SIZE], other[CLUSTER_ID_SIZE];
-    uint32_t node = cluster_leader(&test->cluster, 1);
+    uint32_t node = cluster_wait_leader(&test->cluster, 1);
     leader_id(test, 1, id);
     snprintf(other, sizeof(other), "s%u", (node % test->cluster.nodes + 1) % 100);
     if (strcmp(id, test->killed) != 0)

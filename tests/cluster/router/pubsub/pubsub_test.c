@@ -72,12 +72,12 @@ int main(void)
         exchange("a node has just restarted");
         cluster_wait_converged(&cluster, WAIT_MS);
     }
-    const char *other = nodes[cluster_leader(&cluster, 0) % 3];
+    const char *other = nodes[cluster_wait_leader(&cluster, 0) % 3];
     cluster_signal(&cluster, other, SIGKILL);
     exchange("another node is dead");
     cluster_restart(&cluster, other);
     cluster_wait_converged(&cluster, WAIT_MS);
-    cluster_signal(&cluster, nodes[cluster_leader(&cluster, 0) - 1], SIGKILL);
+    cluster_signal(&cluster, nodes[cluster_wait_leader(&cluster, 0) - 1], SIGKILL);
     expect_closed(&near);
     expect_closed(&far);
     subscribe(&near, cluster.port);

@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 """Neither the reader of the log nor SIGHUP stops a node or a router."""
 
+import itertools
 import os
 import signal
 
@@ -23,10 +24,13 @@ def stalled_reader_stops_nothing(cluster):
 
     os.close(writer)
     with open(reader) as log:
+        # A node that exits does not wait for a log that has long been stalled. So the log recovers first.
+        kept = itertools.islice((line for line in log if "event=signal_ignored" in line), 2)
+        assert len(list(kept)) == 2
         for node in (1, 2):
             cluster.running[node].terminate()
         text = log.read()
-    assert text.count("event=signal_ignored") >= 2 and text.count("event=stopped node=") == 2, text.strip()
+    assert text.count("event=stopped node=") == 2, text.strip()
 
 
 def sighup_is_logged(cluster):

@@ -24,7 +24,7 @@ static const char *node_id(uint32_t node, char id[CLUSTER_ID_SIZE])
 static void old_state_is_shown(const struct cluster *cluster, struct workload *workload)
 {
     char leader[CLUSTER_ID_SIZE], old[CLUSTER_ID_SIZE], third[CLUSTER_ID_SIZE];
-    uint32_t node = cluster_leader(cluster, 1);
+    uint32_t node = cluster_wait_leader(cluster, 1);
     CLUSTER_CHECK(node >= 1 && node <= NODES);
     node_id(node, leader);
     node_id(node % NODES + 1, old);

@@ -47,8 +47,7 @@ int main(int argc, char **argv)
     struct workload *workload = workload_start(&load);
     wait_progress(workload, STEP_OPS);
     for (uint32_t group = 1; group <= 3; group++) {
-        uint32_t leader = cluster_leader(&cluster, group);
-        CLUSTER_CHECK(leader != 0);
+        uint32_t leader = cluster_wait_leader(&cluster, group);
         snprintf(id, sizeof(id), "s%u", leader % 1000);
         cluster_signal(&cluster, id, SIGKILL);
         wait_progress(workload, STEP_OPS);

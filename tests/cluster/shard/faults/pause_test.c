@@ -27,7 +27,7 @@ static bool is_over(void *context)
 static void leader_pause(struct cluster *cluster, struct workload *workload, uint32_t group)
 {
     char id[CLUSTER_ID_SIZE];
-    snprintf(id, sizeof(id), "s%u", cluster_leader(cluster, group) % 100);
+    snprintf(id, sizeof(id), "s%u", cluster_wait_leader(cluster, group) % 100);
     struct pause pause = {workload, workload_counts(workload).acknowledged + OPS,
                           cluster_now_ms() + PAUSE_MS};
     cluster_signal(cluster, id, SIGSTOP);

@@ -126,7 +126,7 @@ int main(int argc, char **argv)
     cluster.options.shard_binary = wrapper;
     cluster_up(&cluster);
     write_key(&cluster, "old");
-    snprintf(name, sizeof(name), "s%u", cluster_leader(&cluster, 1) % 100);
+    snprintf(name, sizeof(name), "s%u", cluster_wait_leader(&cluster, 1) % 100);
     struct cluster_process leader = cluster_process(&cluster, name);
     cluster_id(&cluster, id);
     CLUSTER_CHECK(admin_id_read(id, strlen(id), &cluster_bytes));

@@ -66,9 +66,10 @@ async function bigValues(db) {
 }
 
 async function expiry(db) {
+    const began = performance.now();
     await db.call(["SET", "brief", "1", "PX", "300"]);
-    const left = await db.call(["PTTL", "brief"]);
-    assert(left > 0 && left <= 300);
+    const left = await db.call(["PTTL", "brief"]); // On a busy machine the key may be gone, but never before its time.
+    assert((left > 0 && left <= 300) || ([0, -2].includes(left) && performance.now() - began >= 290));
     await db.call(["SET", "long", "1", "EX", "100"]);
     assert.equal(await db.call(["PERSIST", "long"]), 1);
     assert.equal(await db.call(["TTL", "long"]), -1);

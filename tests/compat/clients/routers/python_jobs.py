@@ -9,6 +9,7 @@ import ssl
 import subprocess
 import sys
 import time
+from pathlib import Path
 
 import redis
 from redis.cluster import ClusterNode, RedisCluster
@@ -19,6 +20,7 @@ HOSTS, PORT = os.environ.get("JOBS_HOSTS", "").split(","), int(os.environ.get("J
 CA, PASSWORD = os.environ.get("JOBS_CA"), os.environ.get("JOBS_PASSWORD")
 SECURE = {"ssl": True, "ssl_ca_certs": CA, "password": PASSWORD} if CA else {}
 WAITING, WORKING = f"{{{NAME}}}:waiting", f"{{{NAME}}}:working"
+AHEAD_MAX = 120  # So a worker's pause of ten seconds does not count as a pause of its producer.
 
 
 def note(event, number):
@@ -36,7 +38,10 @@ def repeat(step, *arguments):
 
 
 def add_all(add):
+    """On a slow machine, the workers of Celery and redis-cli would never catch up with ten jobs a second."""
     for number in itertools.count(1):
+        while number > Path(os.environ["JOBS_JOURNAL"]).read_text().count("done") + AHEAD_MAX:
+            time.sleep(0.1)
         repeat(add, number)
         note("acknowledged", number)
         time.sleep(0.1)
@@ -45,9 +50,6 @@ def add_all(add):
 def run_queue(call):
     """The keys of the jobs have slots of all routers. A job stays in a list until it is done."""
     def add(number):
-        # Each call of redis-cli is a process, and a job takes four. On a slow machine that worker would never catch up.
-        while NAME == "redis-cli" and int(call("LLEN", WAITING)) > 25:
-            time.sleep(0.1)
         call("SET", f"{NAME}:{number}", number)
         call("LPUSH", WAITING, number)
 

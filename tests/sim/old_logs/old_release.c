@@ -18,12 +18,12 @@
 
 /* A process has one run at a time. */
 static bool is_old;
-static uint32_t first_level;
+static const struct sim *run;
 
 void old_logs_set_release(struct sim *sim, enum sim_release release)
 {
     sim->old_logs.release = release;
-    first_level = sim->old_logs.first_level;
+    run = sim;
     is_old = release != SIM_PRESENT_RELEASE;
 }
 
@@ -75,6 +75,18 @@ bool wrapped_shard_counts_are_filled(const struct shard_machine *machine)
     return is_old || real_shard_counts_are_filled(machine);
 }
 
+/* Old leaders went by their node's map. That may lag behind the level of an earlier leader's entries. */
+static bool map_lacks_guards(const struct shard_machine *machine)
+{
+    for (const struct sim_host *host = run->hosts; host < run->hosts + SIM_NODES_MAX; host++) {
+        for (uint32_t group = 1; host->node != NULL && group <= run->group_last; group++) {
+            if (shard_node_machine(host->node, group) == machine)
+                return shard_node_map(host->node)->feature_level < CLUSTER_LEVEL_GUARDS;
+        }
+    }
+    return false;
+}
+
 WRAP(shard_first_count_is_settled);
 bool wrapped_shard_first_count_is_settled(const struct shard_machine *machine)
 {
@@ -84,7 +96,7 @@ bool wrapped_shard_first_count_is_settled(const struct shard_machine *machine)
         return false;
     struct shard_machine_info info;
     shard_machine_info(machine, &info);
-    return info.level < CLUSTER_LEVEL_GUARDS;
+    return info.level < CLUSTER_LEVEL_GUARDS || map_lacks_guards(machine);
 }
 
 /* This caller must know the truth, or it would take a shard without sums for empty. */
@@ -102,7 +114,8 @@ enum torc_status wrapped_txn_coordinator_begin(struct txn_coordinator *coordinat
                                                const struct txn_begin *begin)
 {
     struct txn_begin old = *begin;
-    old.own_part_last &= !is_old || first_level >= CLUSTER_LEVEL_DATABASES; /* TXN_DECIDE. */
+    /* TXN_DECIDE. */
+    old.own_part_last &= !is_old || run->old_logs.first_level >= CLUSTER_LEVEL_DATABASES;
     return real_txn_coordinator_begin(coordinator, &old);
 }
 

@@ -35,6 +35,8 @@ struct cost_sizes cost_case_sizes(const struct cost_case *of, bool is_large)
     sizes.string_size = of->axis == COST_STRING ? 300000 * factor : 25 * sizes.element_size;
     sizes.pieces = of->axis == COST_LONG_STRING ? 100 * factor : 0;
     sizes.keys = of->axis == COST_KEYS ? 300 * factor : sizes.keys;
+    if (of->axis == COST_KEYS && of->mode == COST_PIPELINED && of->row->starts_purge)
+        sizes.keys *= 10;
     sizes.waiters = of->axis == COST_WAITERS ? 30 * factor : 0;
     sizes.arguments = of->axis == COST_ARGUMENTS ? n : sizes.arguments;
     sizes.repetitions = of->axis == COST_REPETITIONS ? n : sizes.repetitions;

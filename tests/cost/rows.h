@@ -38,6 +38,8 @@ struct cost_row {
     uint32_t n;  /* N for arguments and repetitions. 0: 30. */
     /* Only its repetitions are measured. Each has a page of its own, and the disk is slow. */
     bool is_scattered;
+    /* The next command of a pipeline may wait for one entry of that purge. So N needs enough keys to fill such an entry. */
+    bool starts_purge;
     bool fails;     /* Its reply is an error. */
     bool is_single; /* It can be neither repeated nor queued. */
     bool

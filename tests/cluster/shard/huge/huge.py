@@ -55,7 +55,7 @@ class Probe:
 
 class Bench:
     def __init__(self, cluster):
-        cluster.router_settings["memory"] = "3GiB"
+        cluster.router_settings = {"memory": "3GiB", "slowlog-log-slower-than": options.worst_ms * 1000 // 2}
         cluster.create()
         self.cluster, self.client, self.probe = cluster, Client(address(cluster)), Probe(address(cluster))
         self.client.socket.settimeout(600)
@@ -82,6 +82,8 @@ class Bench:
               f"router {peak:4} MiB", flush=True)
         if keys >= options.worst_ms:
             self.stalls.append(name)
+            for entry in self.client("SLOWLOG", "GET", 20, "WITHCAUSES"):
+                print(f"    {entry[3][:2]!r:.40} {entry[2]} us, shard {entry[6]}, node {entry[7]}: {entry[8]}")
 
     def load(self, words_of):
         """`words_of` makes an inline command for a range of numbers."""

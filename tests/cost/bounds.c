@@ -142,7 +142,7 @@ static bool runs_one_by_one(const struct cost_case *of)
  * enough work (router/courier/window.h), and a trip costs little beside DISK_MS_PER_ROUND. */
 static uint64_t rounds_bound(const struct cost_case *of, const struct cost_counts counts[2])
 {
-    enum { SPARE_ROUNDS = 6, BYTES_PER_ROUND = 1 << 20, DISK_MS_PER_ROUND = 100 };
+    enum { SPARE_ROUNDS = 6, BYTES_PER_ROUND = 1 << 20, DISK_MS_PER_ROUND = 50 };
     uint64_t rounds = counts[0].of[COST_ROUNDS];
     bool walks_in_steps = of->axis == COST_KEYS && growth_of(of) == LINEAR;
     return (runs_one_by_one(of) || walks_in_steps ? 15 : 2) * rounds + SPARE_ROUNDS +

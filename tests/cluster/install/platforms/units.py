@@ -54,8 +54,8 @@ class Machine:
     def __call__(self, script):
         return run(*self.words(script)).strip()
 
-    def wait(self, script):
-        wait_until(lambda: subprocess.run(self.words(script), capture_output=True).returncode == 0, script, 120, 0.5)
+    def wait(self, script, every_s=0.5):
+        wait_until(lambda: subprocess.run(self.words(script), capture_output=True).returncode == 0, script, 120, every_s)
 
     def wait_logged(self, unit, priority, pattern):
         self.wait(f"journalctl -o cat -u {unit} -p {priority}..{priority} | grep -E '{pattern}'")
@@ -165,10 +165,11 @@ def check_promotion(source, standby):
     """A write reaches the standby after both boots. Services whose work is done stay down."""
     standby(CONNECT)
     source.wait("[[ $(client SET greeting again) == OK ]]")
+    # The loader gives way to `pause` until that command has been silent for 5 s, so quicker tries would starve it.
     standby.wait("""torc-admin standby pause --yes --profile prod
         value=$(client GET greeting || true)
         torc-admin standby resume --yes --profile prod
-        [[ $value == again ]]""")
+        [[ $value == again ]]""", every_s=10)
     standby("torc-admin standby promote --profile prod --yes")
     standby.wait("[[ $(property torc-standby ActiveState) == inactive && $(client GET greeting) == again ]]")
     source("torc-admin history stop --yes --profile prod")

@@ -5,6 +5,7 @@ import argparse
 import contextlib
 import json
 import multiprocessing
+import os
 import sys
 import time
 from pathlib import Path
@@ -24,10 +25,11 @@ PART = 5 * STEP
 class Probe:
     """A process that reads and writes other keys, in all shards. The worst latency of PING is the router's own."""
 
-    def __init__(self, at):
-        self.worst, self.rounds = multiprocessing.Array("d", 2), multiprocessing.Array("q", 2)
+    def __init__(self, at, folder):
+        self.worst, self.rounds = multiprocessing.Array("d", 3), multiprocessing.Array("q", 3)
         self.only_reads = multiprocessing.Event()
         self.processes = [multiprocessing.Process(target=self.ask, args=(at, i), daemon=True) for i in range(2)]
+        self.processes.append(multiprocessing.Process(target=self.sync, args=(folder / "probe", 2), daemon=True))
         for process in self.processes:
             process.start()
 
@@ -39,17 +41,29 @@ class Probe:
                 began = time.monotonic()
                 replies = client.all(*commands)
                 assert set(replies) <= {"OK", "PONG"}, replies
-                with self.worst.get_lock():
-                    self.worst[index] = max(self.worst[index], (time.monotonic() - began) * 1000)
+                self.note(index, began)
             self.rounds[index] += 1
             time.sleep(0.005)
 
-    def take(self):
-        """Returns the worst milliseconds of keys and of PING since the last call."""
-        before = self.rounds[:]
-        wait_until(lambda: all(self.rounds[i] > before[i] for i in range(2)), "other keys are served")
+    def sync(self, path, index):
+        descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_DSYNC)
+        while True:
+            began = time.monotonic()
+            os.pwrite(descriptor, b"x", 0)
+            self.note(index, began)
+            self.rounds[index] += 1
+            time.sleep(0.02)
+
+    def note(self, index, began):
         with self.worst.get_lock():
-            worst, self.worst[:] = self.worst[:], [0, 0]
+            self.worst[index] = max(self.worst[index], (time.monotonic() - began) * 1000)
+
+    def take(self):
+        """Returns the worst milliseconds of keys, of PING and of the disk's sync since the last call."""
+        before = self.rounds[:]
+        wait_until(lambda: all(self.rounds[i] > before[i] for i in range(3)), "other keys are served")
+        with self.worst.get_lock():
+            worst, self.worst[:] = self.worst[:], [0, 0, 0]
         return worst
 
 
@@ -57,7 +71,7 @@ class Bench:
     def __init__(self, cluster):
         cluster.router_settings = {"memory": "3GiB", "slowlog-log-slower-than": options.worst_ms * 1000 // 2}
         cluster.create()
-        self.cluster, self.client, self.probe = cluster, Client(address(cluster)), Probe(address(cluster))
+        self.cluster, self.client, self.probe = cluster, Client(address(cluster)), Probe(address(cluster), cluster.dir)
         self.client.socket.settimeout(600)
         self.stalls = []
 
@@ -70,17 +84,18 @@ class Bench:
         assert kind or not self.stalls, self.stalls
 
     @contextlib.contextmanager
-    def measured(self, name):
+    def measured(self, name, only_reads=False):
+        """A virtual disk may stall long after the load. A command that only reads is not to blame for that."""
         router = Path(f"/proc/{self.cluster.running['router'].pid}")
         (router / "clear_refs").write_text("5")  # Resets the peak of its memory.
         self.probe.take()
         began = time.monotonic()
         yield
-        seconds, (keys, ping) = time.monotonic() - began, self.probe.take()
+        seconds, (keys, ping, sync) = time.monotonic() - began, self.probe.take()
         peak = int((router / "status").read_text().split("VmHWM:")[1].split()[0]) // 1024
         print(f"{name[:44]:44} {seconds:5.1f} s; worst GET or SET {keys:4.0f} ms, PING {ping:4.0f} ms; "
-              f"router {peak:4} MiB", flush=True)
-        if keys >= options.worst_ms:
+              f"sync {sync:4.0f} ms; router {peak:4} MiB", flush=True)
+        if keys - only_reads * sync >= options.worst_ms:
             self.stalls.append(name)
             for entry in self.client("SLOWLOG", "GET", 20, "WITHCAUSES"):
                 print(f"    {entry[3][:2]!r:.40} {entry[2]} us, shard {entry[6]}, node {entry[7]}: {entry[8]}")
@@ -94,15 +109,15 @@ class Bench:
             replies = [self.client.read() for _ in lines]
             assert all(isinstance(reply, int) for reply in replies), replies
 
-    def expect(self, command, expected):
+    def expect(self, command, expected, only_reads=False):
         words = command.split() if isinstance(command, str) else command
-        with self.measured(" ".join(map(str, words))):
+        with self.measured(" ".join(map(str, words)), only_reads):
             reply = self.client(*words)
             assert reply == expected, reply
 
     def expect_array(self, command, count, in_multi=False):
         """Only counts the lines of the elements, since Python would parse them for a long time."""
-        with self.measured(in_multi * "MULTI: " + command):
+        with self.measured(in_multi * "MULTI: " + command, only_reads=True):
             assert not in_multi or self.client.all(["MULTI"], command.split()) == ["OK", "QUEUED"]
             self.client.send(["EXEC"] if in_multi else command.split())
             for size in in_multi * [1] + [count]:
@@ -114,7 +129,7 @@ class Bench:
             assert left == 0
 
     def dump(self):
-        with self.measured("DUMP huge"):
+        with self.measured("DUMP huge", only_reads=True):
             assert len(self.client("DUMP", "huge")) > 2 * COUNT
 
     def move(self):
@@ -153,13 +168,13 @@ def a_list(cluster):
         bench.expect_array("LRANGE huge 0 -1", COUNT)
         bench.expect_array("LRANGE huge 0 -1", COUNT, in_multi=True)
         bench.expect_array("SORT huge DESC", COUNT)
-        bench.expect(["EVAL", "return redis.call('LPOS', 'huge', ARGV[1])", 0, COUNT - 1], COUNT - 1)
+        bench.expect(["EVAL", "return redis.call('LPOS', 'huge', ARGV[1])", 0, COUNT - 1], COUNT - 1, only_reads=True)
         bench.expect("LREM huge 0 7", 1)
         bench.dump()
         bench.expect("RENAME huge renamed", "OK")
         bench.expect("SORT renamed BY nosort DESC STORE huge", COUNT - 1)
         bench.move()
-        bench.expect("LPOS huge 0", COUNT - 2)
+        bench.expect("LPOS huge 0", COUNT - 2, only_reads=True)
         bench.delete()
 
 

@@ -194,8 +194,8 @@ static void check_rate(const struct run *run, const struct phase *phase, uint64_
                        const char *checker)
 {
     uint64_t all_us = phase->seconds * SECOND_US + phase->debt_after_us;
-    /* Paying off debt excuses only a part of the time. A debt that stays the same adds no time, however large it is. */
-    uint64_t least_us = base_earlier(all_us / 2, phase->seconds * SECOND_US);
+    /* Paying off debt excuses at most half of the phase, since writers must not stop for it. */
+    uint64_t least_us = phase->seconds * SECOND_US / 2;
     uint64_t own_us = greater(all_us, phase->debt_before_us + least_us) - phase->debt_before_us;
     unsigned percent =
         (unsigned)(100 * phase->counts.acknowledged * SECOND_US / own_us / calm_rate);

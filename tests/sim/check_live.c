@@ -22,6 +22,17 @@ static uint32_t timeouts_of_router(const struct sim *sim)
     return SIM_CLIENTS_MAX * SIM_TASKS_MAX / at_once + 1;
 }
 
+/* A whole router replies in order, so a read also waits for the writes before it in its pipeline. */
+static bool awaits_write(const struct sim *sim, const struct sim_task *task)
+{
+    const struct sim_client *client = &sim->clients[task->client];
+    for (uint32_t i = 0; sim->routers[client->router].is_whole && i < task->index; i++) {
+        if (client->tasks[i].is_in_write)
+            return true;
+    }
+    return task->is_in_write;
+}
+
 void check_outcome_in_time(struct sim *sim, const struct sim_task *task)
 {
     const struct sim_router *router = &sim->routers[sim->clients[task->client].router];
@@ -39,7 +50,7 @@ void check_outcome_in_time(struct sim *sim, const struct sim_task *task)
         timeouts += timeouts_of_router(sim);
     uint64_t timeout_us = 1000ull * sim->options.request_timeout_ms;
     /* A router waits in steps for the outcome of a write that a live leader may have taken. Only faults need many. */
-    uint64_t steps = !task->is_in_write ? 0 : task->is_final ? 5 : ROUTER_OUTCOME_WAIT_S;
+    uint64_t steps = !awaits_write(sim, task) ? 0 : task->is_final ? 5 : ROUTER_OUTCOME_WAIT_S;
     uint64_t taken_us = steps * base_earlier(timeout_us / 4, 1000000);
     uint64_t most_us = timeout_us * timeouts + taken_us + CHECK_LATE_US;
     if (sim->now_us - from_us > most_us)

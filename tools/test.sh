@@ -1,5 +1,5 @@
 #!/bin/bash
-# test.sh [--all | --long [--resume]] [--stalls] [TARGETS] -- runs tests, tier by tier. ./dev test calls it. The tag of a test
+# test.sh [--all | --ci | --long [--resume]] [--stalls] [TARGETS] -- runs tests, tier by tier. ./dev test calls it. The tag of a test
 # determines its tier (tests/README.md). A test without such a tag is reported as a failure.
 set -euo pipefail
 
@@ -7,6 +7,7 @@ set -euo pipefail
 source tools/lib.sh
 
 all=0 # 0: only the unit tests without sanitizers and repetitions, and the tests with the tag `quick`.
+ci=0
 long=0
 resume=0
 stalls=0
@@ -14,10 +15,11 @@ targets=()
 for argument in "$@"; do
     case $argument in
     --all) all=1 ;;
+    --ci) all=1 ci=1 ;;
     --long) all=1 long=1 ;;
     --resume) resume=1 ;;
     --stalls) all=1 stalls=1 ;;
-    -*) refuse "test: there is no option $argument; there are --all, --long, --resume and --stalls, then Bazel targets such as //tests/unit/..." ;;
+    -*) refuse "test: there is no option $argument; there are --all, --ci, --long, --resume and --stalls, then Bazel targets such as //tests/unit/..." ;;
     *) targets+=("$argument") ;;
     esac
 done
@@ -150,7 +152,7 @@ unchanged_suites() {
     done
 }
 
-# labels_of BASE TAG... -- prints the labels of tests with one of the tags. Without --all it omits repetitions.
+# labels_of BASE TAG... -- prints the labels of tests with one of the tags. Only --all and --long have repetitions.
 # Without --long it omits long tests, and with sanitizers also slow ones, repetitions and unchanged suites.
 # A test with the tag `quick` or `exclusive` is only in that tier.
 labels_of() {
@@ -160,7 +162,7 @@ labels_of() {
         expression+="${expression:+ + }$(tagged "$tag")"
     done
     expression="($expression)"
-    ((every_tier)) || expression+=" - $(tagged repetitions)"
+    ((every_tier && !ci)) || expression+=" - $(tagged repetitions)"
     ((long)) || expression+=" - $(tagged long)"
     ((long)) || [[ $base == plain ]] || expression+=" - $(tagged slow) - $(tagged repetitions)"
     [[ " $* " == *" quick "* ]] || expression+=" - $(tagged quick)"

@@ -4,6 +4,13 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 # Each format version has one archive.
 ARCHIVES = glob(["*.tar.xz"])
 
+# The first format, that of the last release, and the present one.
+ARCHIVES_OF_CI = [
+    "20d0a18.tar.xz",
+    "5a2d8db.tar.xz",
+    "b0359ca.tar.xz",
+]
+
 cc_binary(
     name = "released",
     testonly = True,
@@ -33,7 +40,7 @@ cc_binary(
             ":backups",
             "//tests/released/replay:files",
         ],
-        tags = ["process"],
+        tags = ["process"] + ([] if archive in ARCHIVES_OF_CI else ["repetitions"]),
     )
     for archive in ARCHIVES
 ]

@@ -378,7 +378,10 @@ sh_test(
     srcs = ["three_phase_test.sh"],
     args = ["$(location :sim)"],
     data = [":sim"],
-    tags = ["harness"],
+    tags = [
+        "harness",
+        "repetitions",
+    ],
 )
 
 # Ordinary runs. The long batch also fails if a path that must be taken was never taken.
@@ -391,7 +394,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("smoke_test", "1..12", []),
+        ("smoke_test", "1..12", ["repetitions"]),
         ("smoke_long_test", "1..200", ["long"]),
     ]
 ]
@@ -406,7 +409,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, consensus, seeds, tags in [
-        ("raft_test", "raft", "1..6", []),
+        ("raft_test", "raft", "1..6", ["repetitions"]),
         ("raft_long_test", "raft", "1..280", ["long"]),
         ("mixed_test", "mixed", "1..15", ["quick"]),
         ("mixed_long_test", "mixed", "1..430", ["long"]),
@@ -437,7 +440,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("one_replica_test", "1..6", []),
+        ("one_replica_test", "1..6", ["repetitions"]),
         ("one_replica_long_test", "1..140", ["long"]),
     ]
 ]
@@ -452,7 +455,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("zones_test", "1..6", []),
+        ("zones_test", "1..6", ["repetitions"]),
         ("zones_long_test", "1..30", ["long"]),
     ]
 ]
@@ -467,7 +470,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("lost_disks_test", "1..8", []),
+        ("lost_disks_test", "1..8", ["repetitions"]),
         ("lost_disks_long_test", "1..200", ["long"]),
     ]
 ]
@@ -482,7 +485,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("orders_test", "1..8", []),
+        ("orders_test", "1..8", ["repetitions"]),
         ("orders_long_test", "1..200", ["long"]),
     ]
 ]
@@ -530,10 +533,10 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, options, tags in [
-        ("old_logs_test", "--consensus mixed --seeds 1..15", []),
+        ("old_logs_test", "--consensus mixed --seeds 1..15", ["repetitions"]),
         ("old_logs_long_test", "--consensus mixed --seeds 1..400", ["long"]),
         ("old_logs_raft_long_test", "--consensus raft --seeds 1..100", ["long"]),
-        ("old_collections_test", "--collections --consensus mixed --seeds 1..8", []),
+        ("old_collections_test", "--collections --consensus mixed --seeds 1..8", ["repetitions"]),
         ("old_collections_long_test", "--collections --consensus mixed --seeds 1..100", ["long"]),
     ]
 ]
@@ -548,7 +551,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("recover_test", "1..15", []),
+        ("recover_test", "1..15", ["repetitions"]),
         ("recover_long_test", "1..40", ["long"]),
     ]
 ]
@@ -563,7 +566,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("collections_test", "1..10", []),
+        ("collections_test", "1..10", ["repetitions"]),
         ("collections_long_test", "1..40", ["long"]),
     ]
 ]
@@ -633,9 +636,9 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, size, options, tags in [
-        ("overload_test", "medium", "--seeds 1..3", []),
+        ("overload_test", "medium", "--seeds 1..3", ["repetitions"]),
         ("overload_long_test", "large", "--seeds 1..60", ["long"]),
-        ("overload_faults_test", "medium", "--random-faults --seeds 1..1", []),
+        ("overload_faults_test", "medium", "--random-faults --seeds 1..1", ["repetitions"]),
         ("overload_faults_long_test", "large", "--random-faults --seeds 1..30", ["long"]),
     ]
 ]
@@ -650,7 +653,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, size, options, tags in [
-        ("partial_test", "medium", "--consensus mixed --seeds 1..3 --seconds 20", []),
+        ("partial_test", "medium", "--consensus mixed --seeds 1..3 --seconds 20", ["repetitions"]),
         ("partial_long_test", "large", "--consensus mixed --seeds 1..117", ["long"]),
         ("partial_paxos_long_test", "large", "--consensus paxos --seeds 1..39", ["long"]),
         ("partial_raft_long_test", "large", "--consensus raft --seeds 1..39", ["long"]),
@@ -667,7 +670,7 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("clocks_test", "1..20", []),
+        ("clocks_test", "1..20", ["repetitions"]),
         ("clocks_long_test", "1..100", ["long"]),
     ]
 ]
@@ -683,9 +686,9 @@ sh_test(
     )
     for name, options, tags in [
         ("long_test", "--collections --seeds 1..40", ["quick"]),
-        ("long_strings_test", "--seeds 1..5 --twice", []),
+        ("long_strings_test", "--seeds 1..5 --twice", ["repetitions"]),
         ("long_strings_long_test", "--seeds 1..15 --twice", ["long"]),
-        ("long_recover_test", "--recover --seeds 1..6", []),
+        ("long_recover_test", "--recover --seeds 1..6", ["repetitions"]),
         ("long_recover_long_test", "--recover --seeds 1..15", ["long"]),
     ]
 ]
@@ -700,11 +703,11 @@ sh_test(
         tags = ["harness"] + tags,
     )
     for name, options, tags in [
-        ("history_test", "--seeds 1..6", []),
+        ("history_test", "--seeds 1..6", ["repetitions"]),
         ("history_strings_long_test", "--seeds 1..40", ["long"]),
-        ("history_collections_test", "--collections --long --seeds 1..6", []),
+        ("history_collections_test", "--collections --long --seeds 1..6", ["repetitions"]),
         ("history_collections_long_test", "--collections --long --seeds 1..15", ["long"]),
-        ("history_recover_test", "--recover --seeds 1..5 --twice", []),
+        ("history_recover_test", "--recover --seeds 1..5 --twice", ["repetitions"]),
         ("history_long_test", "--collections --seeds 1..260", ["long"]),
     ]
 ]
@@ -723,28 +726,21 @@ sh_test(
     for seed, consensus in [(82, "mixed"), (312, "mixed"), (552, "mixed"), (1015, "paxos")]
 ]
 
-# Seeds that once found a bug. The newest ones are the most likely to mean the same run still.
-genrule(
-    name = "newest_seeds",
-    srcs = ["seeds.txt"],
-    outs = ["newest_seeds.txt"],
-    cmd = "grep '^[0-9]' $< | tail -n 10 >$@",
+# Seeds that once found a bug.
+sh_test(
+    name = "replay_test",
+    size = "medium",
+    srcs = [":sim"],
+    args = [
+        "--replay",
+        "$(location seeds.txt)",
+    ],
+    data = ["seeds.txt"],
+    tags = [
+        "harness",
+        "repetitions",
+    ],
 )
-
-[
-    sh_test(
-        name = name,
-        size = "medium",
-        srcs = [":sim"],
-        args = ["--replay $(location %s)" % seeds],
-        data = [seeds],
-        tags = ["harness"] + tags,
-    )
-    for name, seeds, tags in [
-        ("replay_test", "newest_seeds.txt", []),
-        ("replay_long_test", "seeds.txt", ["long"]),
-    ]
-]
 
 # The same seed gives the same run.
 [
@@ -756,7 +752,7 @@ genrule(
         tags = ["harness"] + tags,
     )
     for name, seeds, tags in [
-        ("twice_test", "1..5", []),
+        ("twice_test", "1..5", ["repetitions"]),
         ("twice_long_test", "1..60", ["long"]),
     ]
 ]
@@ -802,9 +798,9 @@ mutants_binary(
         tags = ["harness"] + tags,
     )
     for name, options, tags in [
-        ("mutants_test", "--quick", []),
+        ("mutants_test", "--quick", ["repetitions"]),
         ("mutants_long_test", "--known", ["long"]),
-        ("mutants_raft_test", "--quick --consensus raft", []),
+        ("mutants_raft_test", "--quick --consensus raft", ["repetitions"]),
         ("mutants_raft_long_test", "--known --consensus raft", ["long"]),
     ]
 ]

@@ -53,7 +53,7 @@ enum { MUTANT_COUNT = sizeof(mutants) / sizeof(mutants[0]) };
 static_assert(MUTANT_COUNT == TORC_MUTANT_COUNT + PAXOS_MUTANT_COUNT - 1, "all lists are here");
 
 /* Which runs of the tests search for a bug. */
-enum search { NEVER, IN_LONG, IN_CI };
+enum search { NEVER, IN_LONG, IN_ALL };
 
 /* A row of mutants.inc. */
 struct known_bug {
@@ -352,7 +352,7 @@ static bool applies(const struct sim_mutants *options, const struct mutant *muta
 static bool is_wanted(const struct sim_mutants *options, const struct mutant *mutant)
 {
     struct known_bug bug = known_of(options, mutant->name);
-    enum search least = options->quick ? IN_CI : options->known ? IN_LONG : NEVER;
+    enum search least = options->quick ? IN_ALL : options->known ? IN_LONG : NEVER;
     if (!applies(options, mutant) || bug.search < least)
         return false;
     for (uint32_t i = 0; i < options->name_count; i++) {
@@ -479,7 +479,7 @@ int sim_mutants_main(const struct sim_mutants *options)
 
 static void list_in(enum sim_consensus consensus)
 {
-    static const char *const words[] = {[NEVER] = "never", [IN_LONG] = "long", [IN_CI] = "ci"};
+    static const char *const words[] = {[NEVER] = "never", [IN_LONG] = "long", [IN_ALL] = "all"};
     const struct sim_mutants options = {.consensus = consensus};
     for (const struct mutant *mutant = mutants + 1; mutant < mutants + MUTANT_COUNT; mutant++) {
         if (!applies(&options, mutant) || (consensus == SIM_RAFT && mutant->consensus == 0))

@@ -15,7 +15,7 @@ struct sim_mutants {
     uint64_t seeds;    /* Seeds 1 to this one. */
     uint64_t runs_max; /* For each bug. */
     bool known;        /* Only the bugs that `./dev test --long` searches for. */
-    bool quick;        /* Only those that CI searches for. */
+    bool quick;        /* Only those of ./dev test --all. */
 };
 
 /* Prints a line for each bug. Returns the exit status: 0 if all were caught. */

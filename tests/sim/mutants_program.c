@@ -14,7 +14,7 @@ static const char usage[] =
     "  --seeds N    tries the first N seeds, at most 4000 (4000)\n"
     "  --runs N     gives up on a bug after N runs (4000)\n"
     "  --known      only the bugs that ./dev test --long searches for\n"
-    "  --quick      only those that CI searches for\n"
+    "  --quick      only those that ./dev test --all searches for\n"
     "  --list       prints each bug, which tests search for it, its checkers and its options\n"
     "NAME=CHECKERS: only these checkers count, with spaces between them. lib/base/mutant.h and\n"
     "paxos/mutant.h list the names, docs/change/simulator.md the checkers.\n";

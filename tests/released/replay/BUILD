@@ -35,7 +35,7 @@ filegroup(
     visibility = ["//tests/released:__pkg__"],
 )
 
-# Most of its time goes into unpacking. So in CI the tests of //tests/released replay each archive that they have unpacked.
+# Most of its time goes into unpacking. So without --long the tests of //tests/released replay each archive that they have unpacked.
 sh_test(
     name = "replay_test",
     size = "large",

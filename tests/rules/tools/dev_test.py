@@ -171,6 +171,7 @@ class DevTest(unittest.TestCase):
     def test_repetitions_run_only_with_all_and_with_sanitizers_only_with_long(self):
         tests = {"//a:x": {"tags": ["purity"]}, "//a:y": {"tags": ["unit", "repetitions"], "log": synthesis(10, 10)}}
         self.assertEqual(self.last_line(tests, 0, ()), "1 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--ci",)), "5 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--all",)), "15 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "21 passed, 0 failed")
 
@@ -251,9 +252,9 @@ class DevTest(unittest.TestCase):
         self.script("shard/any.c", "new")
         self.assertEqual(self.last_line(hosts, 0, ("--all",)), "124 passed, 0 failed")
 
-    def test_continuous_integration_runs_what_a_newcomer_runs_and_then_all(self):
+    def test_continuous_integration_runs_what_a_newcomer_runs_and_then_all_tiers(self):
         scenario = {"tests": {"//a:x_test": {"tags": ["unit"], "log": synthesis(3, 3)}}}
-        commands = (["dev", "test"], ["dev", "test", "--all"])
+        commands = (["dev", "test"], ["dev", "test", "--ci"])
         plain = [self.run_in(command, scenario).stdout.splitlines()[-1] for command in commands]
         self.assertEqual(plain, ["3 passed, 0 failed", "10 passed, 0 failed"])
         output = self.run_in([".ci/run"], scenario, CI="true").stdout

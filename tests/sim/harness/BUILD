@@ -133,7 +133,7 @@ torc_program_test(
     tags = ["harness"] + tags,
     deps = [":world"],
 ) for name, seeds, tags in [
-    ("shapes_test", "1 3", []),
+    ("shapes_test", "1 3", ["repetitions"]),
     ("shapes_long_test", "1 50", ["long"]),
 ]]
 

@@ -293,7 +293,7 @@ SCENARIOS = {
     ],
 }
 
-# The bugs that CI does not catch, and why they do not break safety.
+# The bugs that no test catches, and why they do not break safety.
 UNCAUGHT = {
     "TXN_ROOM_UNHEARD": "the transaction only waits longer, until something else gives its leader a turn",
     "MOVE_OLD_COPY_UNANSWERED": "the source waits for an answer; its vnode stays sealed, with all rows and no second owner",

@@ -44,16 +44,16 @@ def gaps(bugs, searched, directed, safe):
     for bug in sorted((directed | safe) - bugs):
         yield f"{bug}: there is no such planted bug"
     for bug in sorted(safe & (searched | directed)):
-        yield f"{bug}: CI catches it; remove it from UNCAUGHT"
+        yield f"{bug}: a test catches it; remove it from UNCAUGHT"
 
 
 def untried_checkers(listed):
-    """CI must search for a bug of each checker that stands first in the row of any search."""
+    """`--quick` must search for a bug of each checker that stands first in the row of any search."""
     def first_checkers(wanted):
         return {checkers.split()[0] for _, search, checkers, _ in listed if search == wanted}
 
-    for checker in sorted(first_checkers("long") - first_checkers("ci")):
-        yield f"CI searches for no bug of the checker `{checker}`; mark one IN_CI in tests/sim/mutants.inc"
+    for checker in sorted(first_checkers("long") - first_checkers("all")):
+        yield f"--quick searches for no bug of the checker `{checker}`; mark one IN_ALL in tests/sim/mutants.inc"
 
 
 def check_this_program(cores, bug, target, test, failure):
@@ -62,7 +62,7 @@ def check_this_program(cores, bug, target, test, failure):
     assert "passes with the bug" in flaw_of(cores, "SYNC_SKIPPED", target, test, failure)
     assert "does not say" in flaw_of(cores, bug, target, test, "another failure")
     assert [gap[0] for gap in gaps({"A", "B", "C"}, {"B"}, {"C", "D"}, {"B"})] == ["A", "D", "B"]
-    assert len(list(untried_checkers([("A", "long", "x y", ""), ("B", "ci", "y x", ""), ("C", "long", "y", "")]))) == 1
+    assert len(list(untried_checkers([("A", "long", "x y", ""), ("B", "all", "y x", ""), ("C", "long", "y", "")]))) == 1
 
 
 def main(table_path, cores, mutants, *wanted):

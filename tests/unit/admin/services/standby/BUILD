@@ -51,7 +51,10 @@ torc_unit_test(
 
 torc_program_test(
     name = "faults_test",
-    tags = ["harness"],
+    tags = [
+        "harness",
+        "repetitions",
+    ],
     deps = [":world"],
 )
 

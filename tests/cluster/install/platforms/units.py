@@ -55,7 +55,8 @@ class Machine:
         return run(*self.words(script)).strip()
 
     def wait(self, script, every_s=0.5):
-        wait_until(lambda: subprocess.run(self.words(script), capture_output=True).returncode == 0, script, 120, every_s)
+        wait_until(lambda: subprocess.run(self.words(script), capture_output=True).returncode == 0, script, 120,
+                   every_s)
 
     def wait_logged(self, unit, priority, pattern):
         self.wait(f"journalctl -o cat -u {unit} -p {priority}..{priority} | grep -E '{pattern}'")

@@ -111,7 +111,9 @@ def saturated_loops_are_named(cluster):
         wait_pacing(cluster, limit="router_loop")
         cluster.wait_logged("router", "event=pacing .* limit=router_loop")
     host, port = address(cluster)
-    words = f"redis-benchmark -h {host} -p {port} -t set -P 64 -n 1000000000 -r 1000000000".split()
+    # Under SETs, the loop also waits for the disk and the router, and may be busy for only four fifths of its time.
+    assert Client((host, port))("SET", "bits", 60000 * "x") == "OK"
+    words = f"redis-benchmark -h {host} -p {port} -P 64 -n 1000000000 BITCOUNT bits".split()
     cluster.running["load"] = subprocess.Popen(words, stdout=subprocess.DEVNULL)
     wait_pacing(cluster, node=1, limit="loop")
 

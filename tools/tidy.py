@@ -22,7 +22,7 @@ from collections.abc import Iterable
 LAST_UNCHECKED_COMMIT = "c060c60"
 # This commit has passed the quick checks. Move it forward now and then, to a commit that has passed them in CI.
 # tools/test.sh reads it too: most suites get the sanitizers only if they have changed since.
-PASSED_COMMIT = "7f9b5676e"
+PASSED_COMMIT = "d280d7acd"
 PROGRAM = "clang-tidy-22"  # Debian's default version does not know C23.
 WHOLE_FILE = [[1, 1 << 30]]
 # A changed line of this form has no code in it.

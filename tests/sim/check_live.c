@@ -22,12 +22,12 @@ static uint32_t timeouts_of_router(const struct sim *sim)
     return SIM_CLIENTS_MAX * SIM_TASKS_MAX / at_once + 1;
 }
 
-/* A whole router replies in order, so a read also waits for the writes before it in its pipeline. */
+/* A whole router replies in order, and may run a pipeline as one batch. So a read also waits for its pipeline's writes. */
 static bool awaits_write(const struct sim *sim, const struct sim_task *task)
 {
     const struct sim_client *client = &sim->clients[task->client];
-    for (uint32_t i = 0; sim->routers[client->router].is_whole && i < task->index; i++) {
-        if (client->tasks[i].is_in_write)
+    for (uint32_t i = 0; sim->routers[client->router].is_whole && i < SIM_TASKS_MAX; i++) {
+        if (client->tasks[i].is_in_write && (i < task->index || client->tasks[i].busy))
             return true;
     }
     return task->is_in_write;
